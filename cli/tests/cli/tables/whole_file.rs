@@ -169,6 +169,60 @@ mod busy {
     }
 
     #[test]
+    fn a_summary_or_table_below_an_empty_line_gets_a_note_and_no_command() {
+        let expected = "{'id':'T-1','name':null,'n':5}{'id':'T-2','name':'b','n':6}";
+        for rest in [
+            "\nregion,manager,sales\nNorth,x,10\n",
+            "\nregion,sales\nNorth,10\n",
+            "\nAverage,,5\nMax,,6\n",
+            "\nAverage,,5\nTotal,,11\n",
+            ",,\nReport:,Teas,\nRun by:,job,\n",
+        ] {
+            let content = format!("id,name,n\nT-1,,5\nT-2,b,6\n{rest}");
+            let refused = publish(&Sandbox::new(), "1.csv", &content, &[]);
+            assert!(refused.code != 0 && !refused.stderr.contains("command below"), "{refused:?}");
+            let options = advised(refused.stderr.split_once("if a footer").expect(rest).1, "");
+            reads(&content, &[&options[0], &options[1]], expected, &[]);
+        }
+    }
+
+    #[test]
+    fn no_option_is_advised_for_headings_and_sums_among_the_records() {
+        for (rest, note) in [
+            ("\nBlack teas,\nT-3,7\n", "1.csv:5: the row below the empty line"),
+            ("Green Total,11\nT-3,7\nBlack Total,7\nGrand Total,18\n", "1.csv:4: the row \"Green Total\""),
+            ("Subtotal,11\nT-3,7\nSubtotal,7\n", "1.csv:4: the row \"Subtotal\""),
+        ] {
+            let refused = publish(&Sandbox::new(), "1.csv", format!("id,n\nT-1,5\nT-2,6\n{rest}"), &[]);
+            assert!(refused.code != 0 && refused.stderr.contains(note), "{refused:?}");
+            assert!(!refused.stderr.contains("command below"), "{refused:?}");
+            assert!(!refused.stderr.contains("--skip-footer"), "{refused:?}");
+        }
+    }
+
+    #[test]
+    fn a_second_header_below_keys_without_digits_gets_a_note() {
+        let content = "id,name,n\nAssam,a,5\nSencha,b,6\n\nRegion,Manager,Sales\nNorth,x,10\n";
+        first("1.csv", content, &[]).1.fails(0, &["1.csv:5: the row below the empty line", "further tables"]);
+    }
+
+    #[test]
+    fn an_empty_line_alone_begins_no_footer() {
+        for rows in [
+            "Assam,a\nSencha,b\n\nMate,c\n",
+            "T-1,a\nT-2,b\n\nT-3,\n",
+            "Assam,a\n\nSencha,\n\nMate,\n",
+            "Assam,a\nSencha,\"b\n\nand more\"\nMate,\n",
+            "T-1,a\nT-2,b\n\nid,name\nT-3,c\n",
+            "Assam,a\nSencha,b\n# and more\nMate,\n",
+        ] {
+            let (sandbox, result) = first("1.csv", format!("id,name\n{rows}"), &["--comment=#"]);
+            assert!(!result.stderr.contains("counts as a record"), "{result:?}");
+            assert_eq!(records(&sandbox).matches("'id'").count(), 3, "{rows}");
+        }
+    }
+
+    #[test]
     fn a_whole_footer_is_advised() {
         let expected = "{'id':'a1','n':null,'m':null}{'id':'b2','n':2,'m':3}";
         all_advice_gives("id,n,m\na1,\nb2,2,3\n(2 rows)\n", expected);

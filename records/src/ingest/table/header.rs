@@ -2,6 +2,7 @@
 
 use hollowcast::advice::{Advice, Message};
 
+use super::block::Block;
 use super::column::Column;
 use super::escapes::decode;
 use super::expected::folded;
@@ -58,6 +59,8 @@ pub(in crate::ingest) struct OddRows {
     pub(super) blank: u64,
     /// The first line that repeats the header, as in files that were joined, and whether it was skipped.
     pub(super) header: Option<(u64, bool)>,
+    /// The rows above the first empty line, below which a footer or another table may begin.
+    pub(super) block: Block,
 }
 
 impl Header {
@@ -266,6 +269,7 @@ impl Header {
                 odd.blank += u64::from(rows.cells.len() > 1);
                 continue;
             }
+            odd.block.add(line, rows.last_line());
             let (written, after_mark) = (rows.written(), rows.written().strip_prefix('\u{feff}'));
             let unmarked = after_mark.unwrap_or(written);
             if unmarked == self.written {
@@ -278,7 +282,7 @@ impl Header {
             } else if unmarked.len() == self.written.len() {
                 self.refuse_reordered_header(source, line, unmarked)?;
             }
-            if rows.has_left(line) {
+            if rows.last_line() > line {
                 self.refuse_swallowed_rows(source, line, written)?;
             }
             if rows.cells.len() != self.own_names.len() || self.own_names.len() != self.is_used.len() {

@@ -3,6 +3,7 @@
 //! A [`Dialect`] tells how a file is written. The [`RowCutter`] checks the syntax and finds the ends of chunks, [`Rows`] splits a chunk into cells, and the
 //! [`Header`] gives the cells their columns and the plain spelling of their values. [`survey`] is the first pass. A sheet is converted to CSV once.
 
+mod block;
 mod cell_notes;
 mod column;
 mod cutter;
@@ -16,7 +17,7 @@ mod footer;
 mod header;
 mod header_faults;
 mod inline_comments;
-mod last_row;
+mod last_rows;
 mod layout;
 mod lines;
 mod marks;

@@ -12,6 +12,7 @@ use super::column::Column;
 use super::expected::{Kind, folded};
 use super::header_faults::{if_no_header, is_record, note_on_header};
 use super::inline_comments::InlineComments;
+use super::last_rows::{note_on_empty_line, note_on_last_row};
 use super::subheader::Subheader;
 use super::survey::{Sample, Survey};
 use crate::ingest::encoding::utf8_sample;
@@ -131,13 +132,16 @@ impl Remarks {
         if let Some(subheader) = &subheader {
             self.doubt("another header", "", subheader.note(source, header, &survey.columns));
         }
+        // The notes on footers share a topic, so that a file gets only the first.
+        if let Some(note) = note_on_empty_line(source, header, survey)? {
+            self.doubt("footer", "", note);
+        }
         for (topic, note) in
             survey.stray_rows.notes(source, header, (survey.records.side.count, &survey.columns))?
         {
             self.doubt(topic, "", note);
         }
-        // The topic is that of sums and footnotes, so that no row gets both notes.
-        if let Some(note) = super::last_row::note(source, header, survey)? {
+        if let Some(note) = note_on_last_row(source, header, survey)? {
             self.doubt("footer", "", note);
         }
         for (topic, note) in super::skipped_rows::notes(source, header)? {

@@ -142,9 +142,9 @@ impl<'a> Rows<'a> {
         &self.text[self.row_start..self.at]
     }
 
-    /// Whether the current row began on this line and ends on another one.
-    pub(super) fn has_left(&self, line: u64) -> bool {
-        self.line > line
+    /// Returns the line on which the current row ends.
+    pub(super) fn last_line(&self) -> u64 {
+        self.line
     }
 
     fn byte(&self) -> Option<u8> {

@@ -3,6 +3,7 @@
 use hollowcast::advice::{Advice, Message};
 
 use super::Header;
+use super::block::Block;
 use super::footer::LineKind;
 use super::lines::count_from;
 use super::rows::{Cell, Rows};
@@ -19,6 +20,9 @@ pub(crate) struct ShortRows {
     stray: Option<u64>,
     /// The beginning of such rows at the end.
     footer: Option<u64>,
+    /// The first short row, if it is below the first empty line and begins with a label without digits, as
+    /// the header of another table does.
+    detached: Option<u64>,
     /// A row that the next one completes, as if a line break had split a cell.
     split: Option<u64>,
     /// Whether only the last rows are short, as in a file that is cut off or has a trailer.
@@ -37,7 +41,7 @@ impl ShortRows {
     pub(super) fn of(source: &Source, header: &Header) -> Result<Self, InputError> {
         let (mut reader, mut chunk) = (ChunkReader::new(source, &|_| {})?, Chunk::default());
         let (mut found, mut short_above, mut is_mixed) = (Self::default(), None, false);
-        let (mut complete_rows, mut short_rows) = (0_u64, 0_u64);
+        let (mut complete_rows, mut short_rows, mut block) = (0_u64, 0_u64, Block::default());
         while reader.next(&mut chunk)? {
             let mut rows = Rows::new(&chunk.bytes, chunk.first_line, header.dialect);
             while let Some(line) = rows.next(source, |_| None)? {
@@ -51,6 +55,11 @@ impl ShortRows {
                     found.footer.get_or_insert(line);
                 } else {
                     found.stray = found.stray.or(found.footer.take());
+                }
+                block.add(line, rows.last_line());
+                let has_label = !rows.cells[0].text.contains(char::is_numeric);
+                if is_short && short_rows == 0 && block.next == Some(line) && has_label {
+                    found.detached = Some(line);
                 }
                 match short_above {
                     Some(_) if !is_short => is_mixed = true,
@@ -68,7 +77,9 @@ impl ShortRows {
         let has_numbers = header.first_cells.first().is_some_and(|cell| CellKind::of(cell).is_number());
         let may_be_trailer = short_rows == 1 && complete_rows > 0 && !has_numbers;
         let trailer = short_above.map(|(line, _)| line).filter(|_| may_be_trailer);
-        Ok(Self { are_last: short_above.is_some() && !is_mixed, trailer, ..found })
+        // With complete rows below it, the records may go on.
+        let detached = found.detached.filter(|_| !is_mixed);
+        Ok(Self { are_last: short_above.is_some() && !is_mixed, trailer, detached, ..found })
     }
 
     /// Names each reading. It quotes no row, because a row may have omitted values.
@@ -77,7 +88,7 @@ impl ShortRows {
             return Ok(format!("correct this row, and line {line}, which has too many cells").into());
         }
         let mut advice = if_short();
-        if let Some(line) = self.footer.or(self.trailer) {
+        if let Some(line) = self.detached.or(self.footer).or(self.trailer) {
             let footer = Advice::SkipFooter(count_from(source, line)?);
             advice = advice + format!("; if a footer begins in line {line}, ") + footer;
         }

@@ -13,7 +13,7 @@ use crate::ingest::error::shown;
 use crate::ingest::{InputError, Source};
 
 /// The first cells of rows that sum up the others.
-const TOTALS: [&str; 7] = ["total", "totals", "total:", "grand total", "sum", "summe", "gesamt"];
+const TOTALS: [&str; 8] = ["total", "totals", "total:", "grand total", "subtotal", "sum", "summe", "gesamt"];
 
 /// The first words of footnotes.
 const FOOTNOTES: [&str; 11] = [
@@ -39,6 +39,8 @@ pub(super) struct StrayRows {
     header: Option<Sample>,
     /// The sums and footnotes after the last ordinary row.
     footer: Option<Sample>,
+    /// A sum, also among the records.
+    sum: Option<Sample>,
     /// A lone text after an empty line, if only lone texts follow. With a footnote, they all are the footer.
     detached: Option<Sample>,
     pub(super) last_line: Option<u64>,
@@ -70,10 +72,11 @@ impl StrayRows {
         } else if self.last_line.is_some_and(|last| line > last + 1) {
             self.detached.get_or_insert_with(|| Sample::new(line, label));
         }
-        if is_total(label)
-            || ends_with_total(label)
-            || (is_alone() && self.is_footnote(label, has_numbers, !others.is_empty()))
-        {
+        let is_sum = is_sum(label);
+        if is_sum {
+            self.sum.get_or_insert_with(|| Sample::new(line, label));
+        }
+        if is_sum || (is_alone() && self.is_footnote(label, has_numbers, !others.is_empty())) {
             self.footer
                 .get_or_insert_with(|| self.detached.clone().unwrap_or_else(|| Sample::new(line, label)));
         } else if self.detached.is_none() || self.footer.is_none() {
@@ -116,8 +119,15 @@ impl StrayRows {
         self.comments += later.comments;
         self.header = self.header.take().or(later.header);
         self.footer = self.footer.take().filter(|_| !later.has_ordinary_row).or(later.footer);
+        self.sum = self.sum.take().or(later.sum);
         self.last_line = later.last_line.or(self.last_line);
         self.has_ordinary_row |= later.has_ordinary_row;
+    }
+
+    /// Whether the row of this line is in the footer, or looks like a comment or a header.
+    pub(super) fn has_note_on(&self, line: u64) -> bool {
+        self.footer.as_ref().is_some_and(|footer| footer.line <= line)
+            || self.comment.iter().chain(&self.header).any(|row| row.line == line)
     }
 
     /// Returns the notes on a table of so many `rows`, with their topics.
@@ -143,8 +153,15 @@ impl StrayRows {
             notes.push(("comment", begin(row) + facts + Advice::Comment(prefix.to_owned())));
         }
         if let Some(row) = self.footer.as_ref().filter(|_| self.has_ordinary_row || rows == 1) {
-            let advice = Advice::SkipFooter(count_from(source, row.line)?);
-            notes.push(("footer", begin(row) + "; if it is a sum or a footnote, " + advice));
+            // Skipping the footer would leave the subtotals among the records.
+            let note = match self.sum.as_ref().filter(|sum| sum.line < row.line && is_sum(&row.text)) {
+                Some(subtotal) => begin(subtotal) + "; if it is a subtotal, remove all sums from the file",
+                None => {
+                    let advice = Advice::SkipFooter(count_from(source, row.line)?);
+                    begin(row) + "; if it is a sum or a footnote, " + advice
+                }
+            };
+            notes.push(("footer", note));
         }
         let is_first = |row: &Sample| header.first_record.as_ref().is_some_and(|it| it.0 == row.line);
         let by_names = header.first_record.clone().and_then(|(line, like)| Some(Sample::new(line, &like?)));
@@ -171,10 +188,10 @@ pub(super) fn is_total(cell: &str) -> bool {
     TOTALS.iter().any(|word| word.eq_ignore_ascii_case(cell))
 }
 
-/// Finds labels such as "Report total".
+/// Like [`is_total`], but also finds labels such as "Report total".
 #[inline]
-fn ends_with_total(cell: &str) -> bool {
-    cell.as_bytes().last_chunk::<6>().is_some_and(|end| end.eq_ignore_ascii_case(b" total"))
+fn is_sum(cell: &str) -> bool {
+    is_total(cell) || cell.as_bytes().last_chunk::<6>().is_some_and(|end| end.eq_ignore_ascii_case(b" total"))
 }
 
 /// Tells whether a cell begins with a word of sums or footnotes.

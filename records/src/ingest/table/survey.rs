@@ -210,6 +210,7 @@ impl Survey {
         self.records.merge(later.records);
         self.odd_rows.blank += later.odd_rows.blank;
         self.odd_rows.header = self.odd_rows.header.or(later.odd_rows.header);
+        self.odd_rows.block.merge(later.odd_rows.block);
         self.columns.iter_mut().zip(later.columns).for_each(|(seen, later)| seen.merge(later));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::super::{NEW, first, is_unchanged, records};
+use super::super::{NEW, first, is_unchanged, publish, records};
 use super::{edited, edited_sheet, merged, notes, rows, sheet, workbook};
 use crate::support::Sandbox;
 
@@ -52,6 +52,18 @@ fn the_formulas_and_times_of_a_footer_do_not_count() {
     assert!(notes(result).lines().all(|note| note.contains("skip fewer lines")));
     assert_eq!(records(&sandbox), "{'id':1,'day':'2023-03-15'}");
     first("1.xlsx", &content, &["--skip-footer=1"]).1.fails(3, &["A3", "--allow-zero-formulas"]);
+}
+
+#[test]
+fn last_rows_that_differ_from_the_records_get_a_note() {
+    for (rest, option) in
+        [(&["|11"][..], "--skip-footer 1"), (&["", "Average|5", "Max|6"], "--skip-footer 2")]
+    {
+        let content = sheet(&[&["id|n", "T-1|5", "T-2|6"], rest].concat());
+        publish(&Sandbox::new(), "1.xlsx", &content, &[]).fails(2, &[option]);
+        let (sandbox, _) = first("1.xlsx", &content, &[&option.replace(' ', "=")]);
+        assert_eq!(records(&sandbox), "{'id':'T-1','n':5}{'id':'T-2','n':6}");
+    }
 }
 
 #[test]
