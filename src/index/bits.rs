@@ -58,7 +58,7 @@ impl SharedBits {
 
     /// Returns the 64 bits from bit `start` on.
     #[inline]
-    fn window(&self, start: u64) -> u64 {
+    pub(crate) fn window(&self, start: u64) -> u64 {
         ((u128::from(self.word(start + 64)) << 64 | u128::from(self.word(start))) >> (start % 64)) as u64
     }
 

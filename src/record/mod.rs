@@ -38,8 +38,10 @@
 // name, once for each schema. The resulting `Plan` has the offsets by which a `Source` reads and a `Target` writes.
 
 mod binder;
+mod condition;
 mod coverage;
 mod extension;
+mod filter;
 mod flattened;
 mod plan;
 mod pointers;
@@ -52,7 +54,9 @@ mod types;
 
 use std::marker::PhantomData;
 
+pub use condition::FieldCondition;
 pub(crate) use coverage::Coverage;
+pub(crate) use filter::FieldFilter;
 pub(crate) use plan::Node;
 use private::{Description, Mapped, Scalars, Shape, Source, Target, Uses};
 
@@ -61,6 +65,7 @@ use crate::wire::RecordBuilder;
 /// What the code of the derive uses.
 #[doc(hidden)]
 pub mod private {
+    pub use super::condition::{Amount, Asked, RangeEnd};
     pub use super::extension::continued;
     pub use super::plan::Plan;
     pub use super::scalar::{Scalar, Scalars};

@@ -53,7 +53,7 @@ impl Plan {
 
 impl<'s> Sources<'s> {
     #[inline(always)]
-    fn at(self, position: usize) -> Source<'s> {
+    pub(super) fn at(self, position: usize) -> Source<'s> {
         let holder = match self.holder {
             Holder::List(list, _) => Holder::List(list, position as u32),
             other => other,
@@ -75,7 +75,7 @@ impl<'s> Sources<'s> {
     }
 
     /// Returns the member at `position` under the first of its names that has a value.
-    fn aliased(self, position: usize) -> Mapped<Source<'s>> {
+    pub(super) fn aliased(self, position: usize) -> Mapped<Source<'s>> {
         let from = self.at(position);
         if from.node.aliases.is_empty() || from.is_set()? {
             return Ok(from);
@@ -145,7 +145,7 @@ impl<'s> Source<'s> {
     }
 
     #[inline(always)]
-    fn is_selected(self) -> bool {
+    pub(super) fn is_selected(self) -> bool {
         !matches!(self.node.form, Form::Missing)
             && self.selects(self.node.arm)
             && self.selects(self.node.some)
@@ -256,6 +256,11 @@ impl<'s> Source<'s> {
             Scalar::Text(Cow::Borrowed(text)) => Ok(text),
             other => Err(other.is_no::<str>()),
         }
+    }
+
+    /// Returns the bytes of a stored text, without checking that they are UTF-8.
+    pub(super) fn text_bytes(self) -> Mapped<Option<&'s [u8]>> {
+        Ok(self.pointer()?.list()?.map(ListReader::text_bytes).transpose()?)
     }
 
     pub(super) fn bytes(self) -> Mapped<Cow<'s, [u8]>> {

@@ -20,7 +20,7 @@ use crate::segment::SegmentBytes;
 use crate::wire::WireError;
 
 /// Number of blocks of 64 slots that a thread of a parallel scan reads at least.
-const BLOCKS_PER_TASK: u32 = 64;
+pub(super) const BLOCKS_PER_TASK: u32 = 64;
 
 /// The shards of one type in a snapshot. A type that was added after the snapshot has none.
 #[derive(Debug, Default)]
@@ -167,10 +167,13 @@ impl Shard {
         &'s self,
         bits: &'s SharedBits,
     ) -> impl Iterator<Item = impl Iterator<Item = Row<'s>>> {
+        self.part_blocks().map(move |blocks| self.rows_in(blocks, bits).map(|(_, row)| row))
+    }
+
+    /// Returns the blocks of 64 slots that each of [`Shard::parts`] has.
+    pub(super) fn part_blocks(&self) -> impl Iterator<Item = Range<u32>> + use<> {
         let end = self.records.len().div_ceil(64);
-        let starts = (0..end).step_by(BLOCKS_PER_TASK as usize);
-        starts
-            .map(move |start| self.rows_in(start..end.min(start + BLOCKS_PER_TASK), bits).map(|(_, row)| row))
+        (0..end).step_by(BLOCKS_PER_TASK as usize).map(move |start| start..end.min(start + BLOCKS_PER_TASK))
     }
 
     #[inline]
@@ -179,26 +182,39 @@ impl Shard {
         blocks: Range<u32>,
         bits: &'s SharedBits,
     ) -> impl Iterator<Item = (Slot, Row<'s>)> {
-        let (populated, end) = (self.begin_scan(), self.records.len());
+        let populated = self.begin_scan();
         let slots = blocks.flat_map(
             #[inline(always)]
             move |block| {
                 let first = 64 * u64::from(block);
-                let dead = bits.firsts_of_pairs(2 * (self.first_slot + first));
-                ones(Populated::block_in(populated, end, block) & !dead).map(move |bit| first + bit)
+                ones(self.live_in(block, populated, bits)).map(move |bit| first + bit)
             },
         );
         slots.map(|slot| (Slot(self.first_slot + slot), self.records.row(slot as u32)))
     }
 
-    /// Returns the words that begin with the bits of the populated slots. Choosing them once keeps the loop of a scan small enough to be inlined.
+    /// Returns the slots of a block that are set in `populated`, and not dead in `bits`.
+    #[inline(always)]
+    pub(super) fn live_in(&self, block: u32, populated: &[u64], bits: &SharedBits) -> u64 {
+        let dead = bits.firsts_of_pairs(2 * (self.first_slot + 64 * u64::from(block)));
+        Populated::block_in(populated, self.records.len(), block) & !dead
+    }
+
+    /// Returns [`Shard::populated_bits`]. Choosing them once keeps the loop of a scan small enough to be inlined.
     #[inline(never)]
     fn begin_scan(&self) -> &[u64] {
-        let Some(packed) = self.records.packed() else {
-            return &self.records.words()[self.populated.first_byte() / 8..];
-        };
-        self.records.read_ahead();
-        packed.rows.populated()
+        if self.records.packed().is_some() {
+            self.records.read_ahead();
+        }
+        self.populated_bits()
+    }
+
+    /// Returns the words that begin with the bits of the populated slots.
+    pub(super) fn populated_bits(&self) -> &[u64] {
+        match self.records.packed() {
+            Some(packed) => packed.rows.populated(),
+            None => &self.records.words()[self.populated.first_byte() / 8..],
+        }
     }
 
     /// Returns the fingerprint of the records, which are of type `type_id`. An error comes with the slot of its record.

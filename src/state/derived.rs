@@ -1,4 +1,4 @@
-//! Binds the structs of `#[derive(Record)]` to a state, and returns them from searches and scans.
+//! Binds the structs of `#[derive(Record)]` to a state, and returns them from searches by an index.
 
 use std::any::TypeId;
 use std::ops::{Bound, RangeBounds};
@@ -58,7 +58,7 @@ impl State {
         };
         let mut records = Vec::new();
         index.read_equal(&values, &binding.wanted, &mut |words| {
-            records.push(named(from_words(plan, words))?);
+            records.push(named(from_words(plan, words.undamaged()?))?);
             Ok(())
         })?;
         Ok(records)
@@ -100,16 +100,6 @@ impl State {
         let binding = self.binding::<T>()?;
         self.report_if_borrowing::<T>();
         Ok(self.derived_index(&T::DESCRIPTION.indexes[index.0])?.rows()?.map(move |row| read(binding, row)))
-    }
-
-    /// Iterates over all records, in no particular order. Of a partial type, these are the records of the part.
-    ///
-    /// # Errors
-    /// `Invalid` if `T` does not match the schema.
-    pub fn all<'s, T: FromRow<'s>>(&'s self) -> Result<impl Iterator<Item = Result<T>>> {
-        let binding = self.binding::<T>()?;
-        self.report_if_borrowing::<T>();
-        Ok(self.tables[binding.table].rows().map(move |row| read(binding, row)))
     }
 
     /// Notes a read of plain rows if `T` borrows from them.
@@ -180,7 +170,9 @@ impl State {
 #[inline(always)]
 fn read<'s, T: FromRow<'s>>(Binding { plan, wanted, .. }: &'s Binding, row: Row<'s>) -> Result<T> {
     named(match T::FROM_WORDS {
-        Some(from_words) if row.is_packed() => row.with_pointers(wanted, |words| from_words(plan, words)),
+        Some(from_words) if row.is_packed() => {
+            row.with_pointers(wanted, |words| from_words(plan, words.undamaged()?))
+        }
         _ => T::from_stored_row(plan, row),
     })
 }

@@ -97,7 +97,10 @@ impl State {
         let (table, Binding { plan, wanted, .. }) = (&*self.tables[binding.table], binding);
         self.report_if_borrowing::<T>();
         let record = if let Some(from_words) = T::FROM_WORDS {
-            with_buffer(|buffer| Some(from_words(plan, table.read_probable(row, key, wanted, buffer)?)))
+            with_buffer(|buffer| {
+                let words = table.read_probable(row, key, wanted, buffer)?.undamaged();
+                Some(words.map_err(Into::into).and_then(|words| from_words(plan, words)))
+            })
         } else {
             table.get_other(key).map(|row| T::from_stored_row(plan, row))
         };

@@ -18,6 +18,8 @@ mod comparison;
 mod derived;
 #[cfg(feature = "derive")]
 mod derived_keys;
+#[cfg(feature = "derive")]
+mod derived_scans;
 mod dynamic;
 mod encode;
 mod expansion;
@@ -42,6 +44,8 @@ mod replay;
 mod row;
 mod row_set;
 mod rows_fingerprint;
+#[doc(hidden)]
+pub mod scan;
 mod section;
 mod served;
 mod step;

@@ -49,8 +49,9 @@ impl<'s> Row<'s> {
     }
 
     /// Begins to load the row into the cache.
+    #[doc(hidden)]
     #[inline(always)]
-    pub(super) fn prefetch(&self) {
+    pub fn prefetch(&self) {
         self.records.prefetch(self.row);
     }
 

@@ -9,6 +9,7 @@ mod json_fields;
 mod lookups;
 mod losses;
 mod plain_reads;
+mod scans;
 mod searches;
 mod serialized;
 #[expect(dead_code, reason = "only its test runs")]

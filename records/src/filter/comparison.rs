@@ -2,11 +2,12 @@
 
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use hollowcast::state::fold_case;
+use hollowcast::state::scan::{ColumnField, ColumnTest, ColumnValue, Member, Number, Ranks};
 use hollowcast::wire::{StructReader, WireError};
 
-use super::number::{Number, Ranks, WordTest};
+use super::number::{WordTest, matching_ranks, ranks_beside_fraction};
 use super::path::Path;
-use super::route::{Member, Route, Value};
+use super::route::{Route, Value};
 use super::spelling::advice_after_misfit;
 use super::{Condition, FilterError, Operator};
 use crate::ingest::{Fault, bytes_of_base64, cell_bits, plain_duration};
@@ -19,6 +20,8 @@ pub(super) struct Comparison {
     pub(super) operator: Operator,
     pub(super) operand: Operand,
     route: Route,
+    /// Set if the field can have a column.
+    column_field: Option<ColumnField>,
     /// The logical type of texts that are compared by value, and the sort key of the operand.
     by_value: Option<(Logical, Vec<u8>)>,
     /// The numbers that match.
@@ -94,13 +97,15 @@ impl Comparison {
             value_type: path.type_name(),
             expected: expected + &advice_after_misfit(schema, record, condition).unwrap_or_default(),
         })?;
+        let route = Route::new(&path);
+        let column_field = route.column_field(label.as_ref());
         let by_value = match (label, &operand) {
             (Some(label), Operand::Bytes(text)) => Some((label.clone(), label.sort_key(text).into_owned())),
             _ => None,
         };
         let is_negated = operator == Operator::NotEqual;
         let ranks = match operand {
-            Operand::Number { bits, .. } => Ranks::new(&value_type, operator, bits),
+            Operand::Number { bits, .. } => matching_ranks(&value_type, operator, bits),
             Operand::Fraction { ranks, .. } => ranks,
             _ if is_negated => Ranks::ALL,
             _ => Ranks::NONE,
@@ -110,7 +115,8 @@ impl Comparison {
             field: path.name(),
             operator,
             operand,
-            route: Route::new(&path),
+            route,
+            column_field,
             by_value,
             ranks,
             matches_null,
@@ -152,6 +158,22 @@ impl Comparison {
     pub(super) fn within_row(&self) -> Option<RowComparison> {
         let without_null = RowComparison::new(&self.route, self.ranks)?;
         Some(RowComparison { matches_null: self.matches_null, ..without_null })
+    }
+
+    /// Returns the form of this comparison that a column answers, if it has one.
+    pub(super) fn for_column(&self) -> Option<(ColumnField, ColumnTest)> {
+        let field = self.column_field.clone()?;
+        let test = match (&field.value, &self.operand, self.operator) {
+            (ColumnValue::Number(_), ..) | (_, Operand::Null, _) => {
+                ColumnTest::of_ranks(self.ranks, self.matches_null)
+            }
+            (_, Operand::Bytes(text), Operator::Equal | Operator::NotEqual) if !self.ignores_case => {
+                let sort_key = self.by_value.as_ref().map_or(text, |(_, key)| key);
+                ColumnTest::of_text(sort_key, self.operator == Operator::Equal, self.matches_null)
+            }
+            _ => return None,
+        };
+        Some((field, test))
     }
 
     #[inline]
@@ -210,17 +232,19 @@ fn equals_folded(text: &[u8], folded: &[u8]) -> bool {
 impl RowComparison {
     /// Returns a comparison that null does not match, if `route` leads to a number in the row itself.
     pub(super) fn new(route: &Route, ranks: Ranks) -> Option<Self> {
-        let (member, route) = match route {
-            Route::Member(member, rest) => (Some(*member), &**rest),
-            route => (None, route),
-        };
+        let (member, route) = route.within_member();
         let Route::Number(number) = *route else { return None };
         Some(Self { member, number, ranks, matches_null: false })
     }
 
+    /// Returns the form of this comparison that a column answers.
+    pub(super) fn for_column(self) -> ColumnTest {
+        ColumnTest::of_ranks(self.ranks, self.matches_null)
+    }
+
     /// Returns the fastest form of this comparison, if it has one.
     pub(super) fn word_test(self) -> Option<WordTest> {
-        self.number.word_test(self.ranks).filter(|_| self.member.is_none())
+        WordTest::new(self.number, self.ranks).filter(|_| self.member.is_none())
     }
 
     #[inline(always)]
@@ -256,7 +280,7 @@ impl Operand {
             }
             None => {}
         }
-        if let Some(ranks) = Ranks::beside_fraction(value_type, *operator, text) {
+        if let Some(ranks) = ranks_beside_fraction(value_type, *operator, text) {
             return Ok(Self::Fraction { ranks, text: text.clone() });
         }
         let number = |bits| Self::Number { bits, text: text.clone() };

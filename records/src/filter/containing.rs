@@ -179,7 +179,7 @@ pub fn address_fields(schema: &Schema, table: &Table) -> Option<String> {
     let (one, other) = (addresses.next()?, addresses.next()?);
     // A file with sorted names has `end` before `start`.
     let routes = [Route::new(&one), Route::new(&other)];
-    let orders = table.rows().take(SAMPLE).filter_map(|row| {
+    let orders = table.scan_rows().take(SAMPLE).filter_map(|row| {
         let [one, other] = row.with_record(|record| {
             routes.each_ref().map(|route| address::parse_ip(text_of(route.first(record))?))
         });

@@ -3,6 +3,8 @@
 //! A [`Query`] compiles [`Condition`]s for a schema once: names become offsets, and comparisons of numbers become ranges. It reads a single record if the
 //! conditions give the whole key, asks an index of the state if that leaves few records, and otherwise scans the table on the caller's `rayon` pool.
 //!
+//! A scan of packed rows first asks columns, which it builds on demand, and unpacks only the rows that they leave.
+//!
 //! ```no_run
 //! use hollowcast_records::filter::Query;
 //!

@@ -211,8 +211,7 @@ impl<'s> Query<'s> {
     /// # Errors
     /// `Corrupt` for a malformed record.
     pub fn scan(&self, range: Range<usize>) -> Result<Found<'s>> {
-        self.table.note_search();
-        if self.table.lacks_plain_rows() {
+        if self.table.has_packed_rows() {
             return Ok(self.scan_packed(range)?);
         }
         let (matches, next_part) = self.in_rounds(self.table.parts(), range, |matches, round| {

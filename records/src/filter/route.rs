@@ -1,9 +1,9 @@
 //! Reads the values at a path by offsets.
 
-use hollowcast::schema::{DefaultValue, Field, FieldKind, Schema, Type};
+use hollowcast::schema::{DefaultValue, Field, FieldKind, Logical, Schema, Type};
+use hollowcast::state::scan::{ColumnField, ColumnValue, Member, Number, Scale};
 use hollowcast::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, element_size};
 
-use super::number::{Number, Scale};
 use super::path::Path;
 
 /// A value in a record. Values of the same field compare in their natural order, with null last.
@@ -30,14 +30,6 @@ pub(super) enum Route {
         default: DefaultValue,
         target: Target,
     },
-}
-
-/// A member of a union.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Member {
-    /// The offset of the discriminant, in units of 16 bits.
-    offset: u32,
-    discriminant: u16,
 }
 
 /// The target of a pointer, or an element of a list.
@@ -90,6 +82,27 @@ impl Route {
         }
     }
 
+    /// Returns the field for a column, if the path ends at a number or a text of the record itself.
+    pub(super) fn column_field(&self, label: Option<&Logical>) -> Option<ColumnField> {
+        let (member, route) = self.within_member();
+        let value = match route {
+            Self::Number(number) => ColumnValue::Number(*number),
+            Self::Pointer { default: DefaultValue::Zero, target: Target::Text, .. } => {
+                ColumnValue::Text { pointer: route.pointer()?, label: label.cloned() }
+            }
+            _ => return None,
+        };
+        Some(ColumnField { member, value })
+    }
+
+    /// Returns the member of a union with which the path begins, if it does, and the rest of the path.
+    pub(super) fn within_member(&self) -> (Option<Member>, &Self) {
+        match self {
+            Self::Member(member, rest) => (Some(*member), rest),
+            route => (None, route),
+        }
+    }
+
     /// Returns the first value. A damaged one is null.
     pub(super) fn first<'a>(&'a self, at: StructReader<'a>) -> Value<'a> {
         let mut found = Value::Null;
@@ -119,13 +132,6 @@ impl Route {
                 target.any(pointer, test)
             }
         }
-    }
-}
-
-impl Member {
-    #[inline(always)]
-    pub(super) fn is_active(self, at: StructReader<'_>) -> bool {
-        at.u16(self.offset) == self.discriminant
     }
 }
 

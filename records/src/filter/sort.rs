@@ -4,13 +4,13 @@ use std::borrow::Cow;
 use std::cmp::{Ordering, Reverse};
 
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
+use hollowcast::state::scan::{ColumnField, Ranks};
 use hollowcast::state::{Row, Table};
 use hollowcast::wire::StructReader;
 
 use super::FilterError;
 use super::comparison::RowComparison;
 use super::containing::Enclosure;
-use super::number::Ranks;
 use super::path::Path;
 use super::route::{Route, Value};
 use crate::sort_key;
@@ -36,12 +36,24 @@ pub(super) struct Sortable<'s> {
     pub(super) row: Row<'s>,
 }
 
-/// The place of a value in the order of its field. It has a copy of the value, because a packed record is gone after it was read.
+/// The place of a value in the order of its field.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Place {
-    Ascending(u64, Vec<u8>),
-    Descending(Reverse<(u64, Vec<u8>)>),
+pub(super) enum Place<'a> {
+    Ascending(u64, Cow<'a, [u8]>),
+    Descending(Reverse<(u64, Cow<'a, [u8]>)>),
     Null,
+}
+
+impl Place<'_> {
+    fn into_owned(self) -> Place<'static> {
+        match self {
+            Self::Ascending(rank, bytes) => Place::Ascending(rank, bytes.into_owned().into()),
+            Self::Descending(Reverse((rank, bytes))) => {
+                Place::Descending(Reverse((rank, bytes.into_owned().into())))
+            }
+            Self::Null => Place::Null,
+        }
+    }
 }
 
 impl Sort {
@@ -87,9 +99,25 @@ impl Sort {
         self.0.iter().filter_map(|field| field.route.pointer())
     }
 
-    /// Returns values that compare as the records do.
-    pub(super) fn places(&self, record: StructReader<'_>) -> Vec<Place> {
-        self.0.iter().map(|field| field.place(record)).collect()
+    /// Returns values that compare as the records do. They are copies, because a packed record is gone after it was read.
+    pub(super) fn places(&self, record: StructReader<'_>) -> Vec<Place<'static>> {
+        self.0.iter().map(|field| field.place(record).into_owned()).collect()
+    }
+
+    /// Whether a record comes after the one that has these places.
+    pub(super) fn is_after<'a>(&'a self, record: StructReader<'a>, places: &[Place<'a>]) -> bool {
+        let mut orders = self.0.iter().zip(places).map(|(field, place)| field.place(record).cmp(place));
+        orders.find(|order| order.is_ne()) == Some(Ordering::Greater)
+    }
+
+    /// Returns the field whose column can answer [`Sort::may_begin_by`].
+    pub(super) fn column_field(&self) -> Option<ColumnField> {
+        self.0.first()?.route.column_field(None)
+    }
+
+    /// Returns the beginning of the first value of a record. A later record never has a lower one.
+    pub(super) fn beginning(&self, record: StructReader<'_>) -> u64 {
+        self.0.first().map_or(0, |first| first.beginning(record))
     }
 
     /// Returns a test that rules out records whose beginning is after `last`, if that takes only a number in the row.
@@ -101,7 +129,7 @@ impl Sort {
     }
 
     pub(super) fn prepare<'s>(&self, row: Row<'s>) -> Sortable<'s> {
-        Sortable { beginning: self.0.first().map_or(0, |first| first.beginning(row.reader())), row }
+        Sortable { beginning: self.beginning(row.reader()), row }
     }
 
     #[inline]
@@ -149,10 +177,10 @@ impl SortField {
         }
     }
 
-    fn place(&self, record: StructReader<'_>) -> Place {
+    fn place<'a>(&'a self, record: StructReader<'a>) -> Place<'a> {
         let (rank, bytes) = match self.value(record) {
-            Value::Rank(rank) => (rank, Vec::new()),
-            Value::Bytes(bytes) => (0, self.sort_key(bytes).into_owned()),
+            Value::Rank(rank) => (rank, Cow::Borrowed(&[][..])),
+            Value::Bytes(bytes) => (0, self.sort_key(bytes)),
             Value::Null => return Place::Null,
         };
         if self.is_descending {

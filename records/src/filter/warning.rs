@@ -132,7 +132,7 @@ impl<'s> Question<'s> {
     fn apparent_type(&self, paths: &[Path<'_>]) -> Option<ApparentType> {
         let routes: Vec<_> = paths.iter().filter(|path| is_plain(path)).map(Route::new).collect();
         let table = self.state.held(&self.record.name).filter(|_| !routes.is_empty())?;
-        let texts = table.rows().take(ApparentType::SAMPLED_RECORDS).flat_map(|row| {
+        let texts = table.scan_rows().take(ApparentType::SAMPLED_RECORDS).flat_map(|row| {
             routes.iter().filter_map(move |route| {
                 row.with_record(|record| text_of(route.first(record)).map(str::to_owned))
             })

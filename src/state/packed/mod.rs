@@ -4,6 +4,8 @@
 //! that is [an error](StructReader::undamaged).
 
 mod buffer;
+mod column;
+mod columns;
 mod deferred;
 mod keys;
 mod packing;
@@ -19,6 +21,9 @@ use tokio::sync::Notify;
 
 pub use buffer::RowBuffer;
 pub(super) use buffer::with_buffer;
+pub(super) use column::Column;
+pub use columns::ColumnOwner;
+use columns::Columns;
 pub(super) use deferred::SnapshotFacts;
 pub(super) use keys::KeptBytes;
 pub(super) use packing::store_packed;
@@ -30,7 +35,7 @@ use super::base::Shard;
 use super::{Row, Section, State, Table};
 use crate::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
 use crate::segment::Segment;
-use crate::wire::{StructReader, prefetch_values};
+use crate::wire::{StructReader, WireError, prefetch_values};
 
 /// The packed form of a shard.
 #[derive(Debug)]
@@ -39,6 +44,7 @@ pub(super) struct Packed {
     pub(super) rows: PackedRows,
     /// The pointers that lead to the key.
     pub(super) key: Wanted,
+    columns: Columns,
 }
 
 impl<'s> Row<'s> {
@@ -110,6 +116,39 @@ impl<'s> Row<'s> {
         }
     }
 
+    /// Passes the record to `read` if it passes `test`, for a loop over neighbouring or prefetched rows.
+    ///
+    /// The test sees at least the `tested` pointers. The `wanted` ones are unpacked in the same pass, if it holds.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn read_if<R, E: From<WireError>>(
+        self,
+        tested: &Wanted,
+        test: impl Fn(StructReader<'_>) -> Result<bool, E>,
+        wanted: &Wanted,
+        mut read: impl FnMut(StructReader<'_>) -> R,
+    ) -> Result<Option<R>, E> {
+        let (records, slot) = self.place();
+        let unpacked = records.packed().and_then(|packed| {
+            with_buffer(|buffer| {
+                let mut verdict = Ok(false);
+                let passes = |record: StructReader<'_>| {
+                    verdict = test(record);
+                    matches!(verdict, Ok(true))
+                };
+                match packed.rows.unpack_in_order_if(slot, tested, passes, wanted, buffer) {
+                    Ok(()) => Some(verdict.map(|holds| holds.then(|| read(buffer.reader())))),
+                    Err(_) => self.replace_damaged(buffer).then(|| Err(WireError::DamagedRow.into())),
+                }
+            })
+        });
+        if let Some(answer) = unpacked {
+            return answer;
+        }
+        let record = self.reader().undamaged()?;
+        Ok(test(record)?.then(|| read(record)))
+    }
+
     /// Passes the whole record to `read`.
     #[doc(hidden)]
     #[inline(always)]
@@ -178,8 +217,9 @@ impl Table {
 impl State {
     /// Returns the bytes of the state that are in memory now, by asking the system. That takes some milliseconds for each gigabyte.
     ///
-    /// Unlike [`State::memory_bytes`], this has the pages of plain rows that were read although they are packed, and lacks pages that the system has
-    /// dropped. A file that belongs to another user counts in full.
+    /// Unlike [`State::memory_bytes`], this has the columns that filters have built, and the pages of plain rows that
+    /// were read although they are packed. It lacks pages that the system has dropped.
+    /// A file that belongs to another user counts in full.
     #[must_use]
     pub fn resident_bytes(&self) -> u64 {
         let changes = self.tables.iter().flat_map(|table| table.overlay.live_sections());
@@ -187,7 +227,7 @@ impl State {
         let mut seen = HashSet::new();
         let segments =
             self.segments().chain(changes).filter(|segment| seen.insert(std::ptr::from_ref(*segment)));
-        segments.map(Segment::resident_bytes).sum()
+        segments.map(Segment::resident_bytes).sum::<u64>() + self.column_bytes()
     }
 
     /// Returns the size of the state with all forms of its rows that the host has.

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-use super::Packed;
+use super::{Columns, Packed};
 use crate::cache::{CacheError, SectionName, SectionWriter, SegmentStore, packing_recipe};
 use crate::format::sections::packed::{FORMAT, PackError, PackedRows, Wanted, pack};
 use crate::state::records::Records;
@@ -116,7 +116,7 @@ impl Table {
             return false;
         };
         let key = if self.keys.is_keyless() { Wanted::ALL } else { Wanted::only(self.keys.pointers()) };
-        records.packing.get_or_init(|| Some(Packed { section, rows, key }));
+        records.packing.get_or_init(|| Some(Packed { section, rows, key, columns: Columns::default() }));
         true
     }
 }

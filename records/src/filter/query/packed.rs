@@ -1,24 +1,58 @@
-//! Tests and sorts records without reading their plain rows. Each is unpacked once, as far as the query reads it.
+//! Tests and sorts records without reading their plain rows.
+//!
+//! A scan first lets columns rule out rows, and count the matches that it need not return. Each remaining row is
+//! unpacked once, as far as the query reads it.
 
 use std::cmp::Ordering;
 use std::ops::Range;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 
 use hollowcast::format::sections::packed::Wanted;
 use hollowcast::state::Row;
-use hollowcast::wire::WireError;
+use hollowcast::state::scan::{ColumnTest, FieldColumns, ScanPart, Selection};
+use hollowcast::wire::{StructReader, WireError};
 use rayon::prelude::*;
 
 use super::{CANDIDATES_PER_PART, Found, Query};
 use crate::filter::comparison::Comparison;
 use crate::filter::sort::{Place, compare_ties};
 
-type Match<'s> = (Vec<Place>, Row<'s>);
+/// The first field of a sort gets a column if at least one in so many rows of a part matches. Fewer are cheap to unpack.
+const SORTED_SHARE: u64 = 8;
+
+/// One run of a query.
+struct Search<'q, 's> {
+    query: &'q Query<'s>,
+    /// The pointers that the conditions read.
+    tested: Wanted,
+    /// The pointers that the sort reads in a match.
+    sorted: Wanted,
+    /// Matches that begin after this cannot be among the first, because a thread has enough earlier ones.
+    last: AtomicU64,
+}
+
+/// The columns that a scan asks.
+struct Columns {
+    conditions: Vec<(FieldColumns, ColumnTest)>,
+    /// Whether the query has no other conditions and tests.
+    can_decide: bool,
+    sort: Option<FieldColumns>,
+}
+
+struct Match<'s> {
+    beginning: u64,
+    places: Vec<Place<'static>>,
+    row: Row<'s>,
+}
 
 /// The matches among some packed records.
 #[derive(Default)]
 struct PackedMatches<'s> {
     /// Contains the first matches up to the limit, in any order.
     kept: Vec<Match<'s>>,
+    /// A match beyond the limit. Later ones need not be kept.
+    dropped: Option<Match<'s>>,
     count: u64,
     searched: u64,
 }
@@ -26,84 +60,164 @@ struct PackedMatches<'s> {
 impl<'s> Query<'s> {
     /// Searches the candidates of a key or an index.
     pub(super) fn search_packed(&self, candidates: &[Row<'s>]) -> Result<Found<'s>, WireError> {
-        let parts = candidates.chunks(CANDIDATES_PER_PART).map(|rows| rows.iter().copied());
-        Ok(self.finish_packed(self.search_packed_parts(parts.collect())?, None))
+        let search = Search::new(self);
+        let parts = candidates.par_chunks(CANDIDATES_PER_PART);
+        let matches = search.in_parallel(parts, |matches, rows| search.add_candidates(matches, rows))?;
+        Ok(search.finish(matches, None))
     }
 
     /// As [`Query::search_packed`], on the calling thread. The rows may be plain too.
     pub(super) fn search_few(&self, candidates: &[Row<'s>]) -> Result<Found<'s>, WireError> {
-        let mut matches = self.search_packed_part(candidates.iter().copied(), &self.wanted())?;
-        matches.kept.sort_unstable_by(|left, right| self.order(left, right));
-        Ok(self.first_of(matches, None))
+        let (search, mut matches) = (Search::new(self), PackedMatches::default());
+        search.add_candidates(&mut matches, candidates)?;
+        matches.kept.sort_unstable_by(|left, right| search.order(left, right));
+        Ok(search.first_of(matches, None))
     }
 
-    /// As [`Query::scan`], for a table that lacks plain rows.
+    /// As [`Query::scan`], for a table that has packed rows.
     pub(super) fn scan_packed(&self, range: Range<usize>) -> Result<Found<'s>, WireError> {
-        let (matches, next_part) = self.in_rounds(self.table.parts(), range, |matches, round| {
-            Ok(self.merge_packed(matches, self.search_packed_parts(round)?))
+        let (search, columns) = (Search::new(self), self.columns());
+        let (matches, next_part) = self.in_rounds(self.table.scan_parts(), range, |matches, round| {
+            let add = |matches: &mut PackedMatches<'s>, part| search.add_part(matches, part, &columns);
+            Ok(search.merge(matches, search.in_parallel(round.into_par_iter(), add)?))
         })?;
-        Ok(self.finish_packed(matches, next_part))
+        Ok(search.finish(matches, next_part))
     }
 
-    fn search_packed_parts(
-        &self,
-        parts: Vec<impl Iterator<Item = Row<'s>> + Send>,
-    ) -> Result<PackedMatches<'s>, WireError> {
-        let wanted = self.wanted();
-        let searched = parts.into_par_iter().map(|rows| self.search_packed_part(rows, &wanted));
-        searched.try_reduce(PackedMatches::default, |left, right| Ok(self.merge_packed(left, right)))
+    fn columns(&self) -> Columns {
+        let conditions = self.comparisons.iter().filter_map(Comparison::for_column);
+        let conditions: Vec<_> =
+            conditions.map(|(field, test)| (FieldColumns::new(self.table, field), test)).collect();
+        Columns {
+            can_decide: conditions.len() == self.comparisons.len() && self.tests.is_empty(),
+            conditions,
+            sort: self.sort.column_field().map(|field| FieldColumns::new(self.table, field)),
+        }
+    }
+}
+
+impl<'q, 's> Search<'q, 's> {
+    fn new(query: &'q Query<'s>) -> Self {
+        let tested = match query.tests.is_empty() {
+            true => Wanted::only(query.beyond_row.iter().filter_map(Comparison::pointer)),
+            // A test may read any.
+            false => Wanted::ALL,
+        };
+        let sorted = Wanted::only(query.sort.pointers().filter(|_| query.limit > 0));
+        Self { query, tested, sorted, last: AtomicU64::new(u64::MAX) }
     }
 
-    fn search_packed_part(
+    fn in_parallel<P: Send>(
         &self,
-        rows: impl Iterator<Item = Row<'s>>,
-        wanted: &Wanted,
+        parts: impl ParallelIterator<Item = P>,
+        add: impl Fn(&mut PackedMatches<'s>, P) -> Result<(), WireError> + Sync,
     ) -> Result<PackedMatches<'s>, WireError> {
-        let mut matches = PackedMatches::default();
-        for row in rows {
-            matches.searched += 1;
-            row.with_pointers(wanted, |record| {
-                if self.holds(row, record.undamaged()?)? {
-                    matches.count += 1;
-                    matches.kept.extend((self.limit > 0).then(|| (self.sort.places(record), row)));
+        let searched = parts
+            .try_fold(PackedMatches::default, |mut matches, part| add(&mut matches, part).map(|()| matches));
+        searched.try_reduce(PackedMatches::default, |left, right| Ok(self.merge(left, right)))
+    }
+
+    fn add_candidates(&self, matches: &mut PackedMatches<'s>, rows: &[Row<'s>]) -> Result<(), WireError> {
+        matches.searched += rows.len() as u64;
+        self.add_rows(matches, rows.iter().copied().inspect(Row::prefetch))
+    }
+
+    fn add_part(
+        &self,
+        matches: &mut PackedMatches<'s>,
+        part: ScanPart<'s>,
+        columns: &Columns,
+    ) -> Result<(), WireError> {
+        let mut selection = part.select();
+        let searched = selection.count();
+        matches.searched += searched;
+        for (columns, test) in &columns.conditions {
+            selection.narrow(columns, *test);
+        }
+        if columns.can_decide {
+            matches.count += self.take_unreturned(&mut selection, searched, columns.sort.as_ref());
+        }
+        self.add_rows(matches, selection.rows())
+    }
+
+    /// Removes certain matches that are beyond the limit from a selection of `searched` rows, and returns their number.
+    fn take_unreturned(
+        &self,
+        selection: &mut Selection<'s>,
+        searched: u64,
+        sort: Option<&FieldColumns>,
+    ) -> u64 {
+        if self.query.limit == 0 {
+            return selection.take_certain();
+        }
+        match sort.zip(self.query.sort.may_begin_by(self.last.load(Relaxed))) {
+            Some((columns, early)) if selection.count_certain() * SORTED_SHARE >= searched => {
+                selection.take_certain_unless(columns, early.for_column())
+            }
+            _ => 0,
+        }
+    }
+
+    fn add_rows(
+        &self,
+        matches: &mut PackedMatches<'s>,
+        mut rows: impl Iterator<Item = Row<'s>>,
+    ) -> Result<(), WireError> {
+        rows.try_for_each(|row| {
+            let add = |record: StructReader<'_>| {
+                matches.count += 1;
+                if self.query.limit > 0 {
+                    self.keep(matches, row, record);
                 }
-                Ok::<_, WireError>(())
-            })?;
-        }
-        Ok(matches)
+            };
+            row.read_if(&self.tested, |record| self.query.holds(row, record), &self.sorted, add).map(drop)
+        })
     }
 
-    /// Returns the pointers that the query reads. A test may read any.
-    fn wanted(&self) -> Wanted {
-        if !self.tests.is_empty() {
-            return Wanted::ALL;
+    /// Keeps a match, unless it is known to be beyond the limit.
+    #[inline(never)]
+    fn keep(&self, matches: &mut PackedMatches<'s>, row: Row<'s>, record: StructReader<'_>) {
+        let sort = &self.query.sort;
+        let beginning = sort.beginning(record);
+        let is_after =
+            |dropped: &Match<'_>| dropped.beginning == beginning && sort.is_after(record, &dropped.places);
+        if beginning <= self.last.load(Relaxed) && !matches.dropped.as_ref().is_some_and(is_after) {
+            matches.kept.push(Match { beginning, places: sort.places(record), row });
+            self.shorten(matches);
         }
-        let sorted = self.sort.pointers().filter(|_| self.limit > 0);
-        Wanted::only(self.beyond_row.iter().filter_map(Comparison::pointer).chain(sorted))
     }
 
-    fn merge_packed(&self, left: PackedMatches<'s>, right: PackedMatches<'s>) -> PackedMatches<'s> {
-        let mut kept = left.kept;
-        kept.extend(right.kept);
-        if kept.len() / 2 > self.limit {
-            kept.select_nth_unstable_by(self.limit, |left, right| self.order(left, right));
-            kept.truncate(self.limit);
+    /// Drops the matches beyond the limit if they are many.
+    fn shorten(&self, matches: &mut PackedMatches<'s>) {
+        let (kept, limit) = (&mut matches.kept, self.query.limit);
+        if kept.len() / 2 > limit {
+            kept.select_nth_unstable_by(limit, |left, right| self.order(left, right));
+            self.last.fetch_min(kept[limit].beginning, Relaxed);
+            matches.dropped = kept.drain(limit..).next();
         }
-        PackedMatches { kept, count: left.count + right.count, searched: left.searched + right.searched }
     }
 
-    fn finish_packed(&self, mut matches: PackedMatches<'s>, next_part: Option<usize>) -> Found<'s> {
+    fn merge(&self, mut left: PackedMatches<'s>, right: PackedMatches<'s>) -> PackedMatches<'s> {
+        left.kept.extend(right.kept);
+        left.count += right.count;
+        left.searched += right.searched;
+        self.shorten(&mut left);
+        left
+    }
+
+    fn finish(&self, mut matches: PackedMatches<'s>, next_part: Option<usize>) -> Found<'s> {
         matches.kept.par_sort_unstable_by(|left, right| self.order(left, right));
         self.first_of(matches, next_part)
     }
 
     fn first_of(&self, sorted: PackedMatches<'s>, next_part: Option<usize>) -> Found<'s> {
-        let PackedMatches { kept, count, searched } = sorted;
-        let rows = kept.into_iter().take(self.limit).map(|(_, row)| row).collect();
+        let PackedMatches { kept, count, searched, .. } = sorted;
+        let rows = kept.into_iter().take(self.query.limit).map(|kept| kept.row).collect();
         Found { rows, matches: count, searched, index: None, interval_index: None, next_part }
     }
 
     fn order(&self, left: &Match<'s>, right: &Match<'s>) -> Ordering {
-        left.0.cmp(&right.0).then_with(|| compare_ties(self.table, left.1, right.1))
+        let by_fields = left.beginning.cmp(&right.beginning).then_with(|| left.places.cmp(&right.places));
+        by_fields.then_with(|| compare_ties(self.query.table, left.row, right.row))
     }
 }

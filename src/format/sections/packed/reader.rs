@@ -140,12 +140,25 @@ impl PackedRows {
         wanted: &Wanted,
         row: &mut UnpackedRow,
     ) -> Result<(), Damage> {
+        self.unpack_in_order_if(slot, &Wanted::NONE, |_| true, wanted, row)
+    }
+
+    /// As [`PackedRows::unpack_if`], for a loop over neighbouring slots.
+    #[inline(always)]
+    pub(crate) fn unpack_in_order_if(
+        &self,
+        slot: u32,
+        tested: &Wanted,
+        test: impl FnOnce(StructReader<'_>) -> bool,
+        wanted: &Wanted,
+        row: &mut UnpackedRow,
+    ) -> Result<(), Damage> {
         row.fill(
             #[inline(always)]
             |out| {
                 let [block, _] = self.block(slot as usize)?;
                 let bit = self.first_bit(block as usize, slot)?;
-                self.unpacker(out).row(bit, self.width, &Wanted::NONE, |_| true, wanted)
+                self.unpacker(out).row(bit, self.width, tested, test, wanted)
             },
         )
         .map(drop)
