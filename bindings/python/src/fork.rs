@@ -12,6 +12,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
+use hollowcast::state::scan::ColumnOwner;
 use pyo3::prelude::*;
 
 use crate::descriptors;
@@ -22,8 +23,13 @@ use crate::string_cache::StringCache;
 const FOLDERS: [&str; 4] = ["segments", "tmp", "consumers", "signed"];
 
 /// Locked only under the global interpreter lock, and therefore never during a fork.
-static FILES: Mutex<Files> =
-    Mutex::new(Files { directories: BTreeSet::new(), readings: Vec::new(), inherited: Vec::new() });
+static FILES: Mutex<Files> = Mutex::new(Files {
+    directories: BTreeSet::new(),
+    readings: Vec::new(),
+    inherited: Vec::new(),
+    columns: Vec::new(),
+    inherited_columns: Vec::new(),
+});
 
 struct Files {
     /// The state directories that this process or its ancestors have used.
@@ -31,6 +37,10 @@ struct Files {
     readings: Vec<Weak<Reading>>,
     /// The addresses of the inherited mappings that are not released yet.
     inherited: Vec<Range<usize>>,
+    /// The tables in which filters of this process may have built columns. A consumer can outlive their readings.
+    columns: Vec<ColumnOwner>,
+    /// Those of its ancestors, unless their columns were dropped.
+    inherited_columns: Vec<ColumnOwner>,
 }
 
 /// Shows that Python can read a state. Each object that can do so must hold one.
@@ -47,6 +57,9 @@ impl Reading {
         let mut files = files();
         files.readings.retain(|reading| reading.strong_count() > 0);
         files.readings.push(Arc::downgrade(&reading));
+        let owners = state.column_owners();
+        files.columns.retain(|known| known.is_alive() && !owners.contains(known));
+        files.columns.extend(owners);
         reading
     }
 
@@ -74,10 +87,12 @@ pub(crate) fn note_directory(_: Python<'_>, directory: Option<PathBuf>) {
 #[pyfunction]
 pub(crate) fn release_inherited() {
     let mut files = files();
+    let columns = std::mem::take(&mut files.columns);
+    files.inherited_columns.extend(columns);
     let roots = files.directories.iter().filter_map(|directory| directory.canonicalize().ok());
     let folders: Vec<_> = roots.flat_map(|root| FOLDERS.map(|folder| root.join(folder))).collect();
     if folders.is_empty() {
-        return;
+        return files.release_unread();
     }
     let is_ours = |path: &Path| folders.iter().any(|folder| path.starts_with(folder));
     // Dropping them would close descriptors whose numbers a daemon may have used again.
@@ -107,8 +122,20 @@ impl Files {
         self.readings.iter().filter_map(|reading| reading.upgrade()?.state.upgrade())
     }
 
+    /// Frees the inherited columns that Python cannot read. Their leaked states would keep erased values in them.
+    fn drop_unread_columns(&mut self) {
+        if self.inherited_columns.is_empty() {
+            return;
+        }
+        let read: Vec<_> = self.states().flat_map(|state| state.column_owners()).collect();
+        self.inherited_columns
+            .extract_if(.., |owner| !read.contains(owner))
+            .for_each(|owner| owner.drop_columns());
+    }
+
     #[allow(unsafe_code)]
     fn release_unread(&mut self) {
+        self.drop_unread_columns();
         if self.inherited.is_empty() {
             return;
         }
