@@ -1,7 +1,13 @@
 //! Measures everyday reads in Rust, beside a `HashMap` of structs. The arguments are folders of `prepare.py`.
+//!
+//! With `--forms` before them, it prints a table that compares packed rows with plain ones instead.
 
+mod forms;
 mod records;
 mod timing;
+#[path = "../../../../service/src/read/words.rs"]
+#[expect(dead_code, reason = "the service has further uses")]
+mod words;
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -30,21 +36,40 @@ struct Questions<'a> {
     limit: i64,
 }
 
+/// The error of the service, as far as its search for words needs it.
+enum ReadError {
+    Invalid(String),
+}
+
+impl From<ReadError> for Box<dyn Error> {
+    fn from(ReadError::Invalid(message): ReadError) -> Self {
+        message.into()
+    }
+}
+
 fn main() -> Result<()> {
-    for folder in std::env::args().skip(1) {
+    let mut arguments = std::env::args().skip(1).peekable();
+    let compares_forms = arguments.next_if_eq("--forms").is_some();
+    if compares_forms {
+        println!("{}", forms::HEADER);
+    }
+    for folder in arguments {
         let folder = Path::new(&folder);
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         match name.trim_end_matches("-deltas") {
-            "airports" => measure::<Airport>(folder, &name)?,
-            "cities" => measure::<City>(folder, &name)?,
-            "browsers" => measure::<Feature>(folder, &name)?,
+            "airports" => measure::<Airport>(folder, &name, compares_forms)?,
+            "cities" => measure::<City>(folder, &name, compares_forms)?,
+            "browsers" => measure::<Feature>(folder, &name, compares_forms)?,
             _ => return Err(format!("{} is no folder of prepare.py", folder.display()).into()),
         }
     }
     Ok(())
 }
 
-fn measure<Whole: Owned>(folder: &Path, name: &str) -> Result<()> {
+fn measure<Whole: Owned>(folder: &Path, name: &str, compares_forms: bool) -> Result<()> {
+    if compares_forms {
+        return forms::measure::<Whole>(folder, name);
+    }
     let read = |file| fs::read_to_string(folder.join(file));
     let (keys, names) = (read("keys.txt")?, read("names.txt")?);
     let (keys, names): (Vec<_>, Vec<_>) = (keys.split('\n').collect(), names.split('\n').collect());
@@ -97,6 +122,11 @@ fn add_consumer<'a, Whole: Owned>(
         let all = state.all::<Three>().expect("the type exists");
         all.map(|item| sum_if_above(limit, &item.expect("the struct fits"))).sum()
     });
+    trials.add("where", form, consumer.read().len() as usize, move |_| {
+        let state = consumer.read();
+        let matches = state.all_where::<Three>("number", limit + 1..).expect("the field exists");
+        matches.map(|item| item.expect("the struct fits").sum()).sum()
+    });
 }
 
 fn look_up<T: Owned>(consumer: &Consumer, key: &str) -> i64 {
@@ -115,7 +145,9 @@ fn add_map<'a, Whole: Owned>(
     trials.add("whole", RIVAL, 1, move |at| map[keys[at]].clone().sum());
     trials.add("batch", RIVAL, BATCH, move |at| keys[at..at + BATCH].iter().map(|key| map[*key].sum()).sum());
     trials.add("index", RIVAL, 1, move |at| by_name[names[at]].iter().map(|item| item.sum()).sum());
-    trials.add("scan", RIVAL, map.len(), move |_| map.values().map(|item| sum_if_above(limit, item)).sum());
+    for read in ["scan", "where"] {
+        trials.add(read, RIVAL, map.len(), move |_| map.values().map(|item| sum_if_above(limit, item)).sum());
+    }
 }
 
 fn sum_if_above(limit: i64, item: &impl Item) -> i64 {

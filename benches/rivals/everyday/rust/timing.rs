@@ -41,9 +41,8 @@ impl<'a> Trials<'a> {
             let sum: i64 = (0..1024).step_by(*records).map(call).sum();
             assert_eq!(*sums.entry(read).or_insert(sum), sum, "{read}: {reader} has other answers");
         }
-        let rounds = env::var("ROUNDS").map_or(9, |text| text.parse().expect("ROUNDS is a number"));
         let mut position = 0;
-        for _ in 0..rounds {
+        for _ in 0..rounds() {
             for trial in &self.0 {
                 println!(
                     "Rust\t{dataset}\t{}\t{}\t{:.1}",
@@ -70,9 +69,18 @@ impl Trial<'_> {
     }
 }
 
+/// Returns the number of turns that each reader takes.
+pub(crate) fn rounds() -> u32 {
+    env::var("ROUNDS").map_or(9, |text| text.parse().expect("ROUNDS is a number"))
+}
+
 fn thread_nanoseconds() -> f64 {
+    nanoseconds(libc::CLOCK_THREAD_CPUTIME_ID)
+}
+
+pub(crate) fn nanoseconds(clock: libc::clockid_t) -> f64 {
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: the call only writes to `time`.
-    unsafe { libc::clock_gettime(libc::CLOCK_THREAD_CPUTIME_ID, &raw mut time) };
+    unsafe { libc::clock_gettime(clock, &raw mut time) };
     time.tv_sec as f64 * 1e9 + time.tv_nsec as f64
 }
