@@ -74,7 +74,7 @@ impl Gauges {
                 "Memory of the served version, mapped or on the heap.",
             ),
             packed: gauge("hollowcast_dataset_packed", "1 when the rows are packed, 0 while packing runs or after it has failed. Absent without packed rows."),
-            resident: gauge("hollowcast_dataset_resident_bytes", "Bytes of the served version that are in memory now, with the plain rows that scans have read. Absent without packed rows."),
+            resident: gauge("hollowcast_dataset_resident_bytes", "Bytes of the served version that are in memory now, with the columns that filters have built and any plain rows that were read. Absent without packed rows."),
             retired: gauge(
                 "hollowcast_dataset_retired_states",
                 "Old versions that requests still read. If it grows, memory does too.",

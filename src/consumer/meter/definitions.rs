@@ -18,7 +18,7 @@ pub(super) const METRICS: [(&str, &str, &str); 27] = [
     ("hollowcast_dataset_records", "gauge", "Records in the served version."),
     ("hollowcast_dataset_memory_bytes", "gauge", "Memory of the served version, mapped or on the heap."),
     ("hollowcast_dataset_packed", "gauge", "1 when the rows are packed, 0 while packing runs or after it has failed. Absent without packed rows."),
-    ("hollowcast_dataset_resident_bytes", "gauge", "Bytes of the served version that are in memory now, with the plain rows that scans have read. Absent without packed rows."),
+    ("hollowcast_dataset_resident_bytes", "gauge", "Bytes of the served version that are in memory now, with the columns that filters have built and any plain rows that were read. Absent without packed rows."),
     ("hollowcast_dataset_retired_states", "gauge", "Old versions that requests still read. If it grows, memory does too."),
     ("hollowcast_dataset_unfilled_fields", "gauge", "Fields that this program names, for example in an index, and that the served version does not fill. They read as null or 0. The log has their names."),
     ("hollowcast_fleet_report_failing", "gauge", "1 while rollouts cannot see this named consumer, because its reports cannot be written or go to the wrong place. The log has the reason."),
