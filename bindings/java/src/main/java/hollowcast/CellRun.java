@@ -19,29 +19,45 @@ record CellRun(ByteBuffer cells, ByteBuffer starts, int buckets, int rowBits, Sl
         return Math.max(Math.min(starts.getInt(4 * bucket), cells.capacity()), 0) & -4;
     }
 
-    /** Returns the record of the cell at a position; null unless it is live and has the key. */
-    Struct recordAt(int at, long hash, byte[] key) {
-        int row = cells.getInt(at) ^ (int) hash << rowBits;
-        if (row >>> rowBits != 0) {
-            return null;
+    /** Returns the position of the first cell from one on that has the bits of a hash, or else the end or more. */
+    int nextCandidate(int from, int end, long hash) {
+        int at = from;
+        while (at < end && rowAt(at, hash) >>> rowBits != 0) {
+            at += Integer.BYTES;
         }
+        return at;
+    }
+
+    /**
+     * Reads the record of a candidate. Returns null unless it is live and has the key.
+     *
+     * @param text as for {@link RecordReader#readIfText}
+     */
+    <T> T read(int at, long hash, byte[] key, String text, RecordReader<T> reader) {
+        int row = rowAt(at, hash);
         for (Part part : parts) {
             if (row < part.count()) {
                 boolean isLive = !part.isCopy(row) && (part.marksOf(row) & Part.DEAD) == 0;
-                Struct record = isLive ? part.record(row) : null;
-                return isLive && hasKey(record, key) ? record : null;
+                return isLive ? readIfKey(part, part.positionOf(row), key, text, reader) : null;
             }
             row -= part.count();
         }
         return null;
     }
 
-    private boolean hasKey(Struct record, byte[] key) {
-        if (key[0] == 0) {
-            return record.isNull(field);
-        } else if (field.type().kind() == Kind.TEXT) {
-            return record.hasText(field, key, key[0] == 1 ? 1 : 0);
+    private int rowAt(int at, long hash) {
+        return cells.getInt(at) ^ (int) hash << rowBits;
+    }
+
+    private <T> T readIfKey(Part part, int position, byte[] key, String text, RecordReader<T> reader) {
+        if (key[0] != 0 && field.type().kind() == Kind.TEXT) {
+            return reader.readIfText(part, position, field, key, key[0] == 1 ? 1 : 0, text);
         }
+        Struct record = part.recordAt(position);
+        return (key[0] == 0 ? record.isNull(field) : hasNumber(record, key)) ? reader.apply(record) : null;
+    }
+
+    private boolean hasNumber(Struct record, byte[] key) {
         boolean isNegative = key[0] > 0;
         long number = isNegative ? -1 : 0;
         for (int at = 1; at < key.length; at++) {

@@ -97,11 +97,11 @@ public final class ConsumerBuilder {
 
     /**
      * Chooses packed rows, which take less memory and give the same answers. The default is the variable
-     * HOLLOWCAST_PACKED, or else the setting of the agent, or else whether the dataset has packed snapshots. The state
-     * directory must be on a disk.
+     * HOLLOWCAST_PACKED, or else the setting of the agent, or else whether the dataset has packed snapshots, as a new
+     * one does. A list or nested struct is unpacked each time that its field is read.
      *
      * <p>Without packed snapshots, the consumer starts with plain rows while the agent packs them; see
-     * {@link Status#packing}. A list or nested struct is unpacked each time that its field is read.
+     * {@link Status#packing}. The state directory must then be on a disk.
      */
     public ConsumerBuilder packed(boolean isChosen) {
         isPacked = isChosen;

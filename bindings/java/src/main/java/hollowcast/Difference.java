@@ -90,7 +90,9 @@ final class Difference implements Iterable<Change<Struct>> {
     /** Returns the records of one side, without those whose row is also a record of the other side. */
     private Records unshared(Side own, Side other) {
         if (!sharesParts) {
-            return own.table == null ? List.<Struct>of()::iterator : own.table;
+            // Comparing two versions is no reason to build columns.
+            return own.table == null ? List.<Struct>of()::iterator
+                    : () -> new MappedIterator<>(own.table.iterator(), Struct::withoutColumns);
         }
         var twins = new HashMap<List<Object>, Part>();
         Arrays.stream(other.table.parts).forEach(part -> twins.put(other.placeOf(part), part));

@@ -36,7 +36,8 @@ final class EnumCheck implements Consumer.Check {
         }
         boolean hasChanges = old != null && old.schema == next.schema && table.key.length > 0;
         for (Struct record : hasChanges ? new Difference(old, next, table.name()).candidates() : table) {
-            plan.checkEnums(record, this);
+            // The program may never scan these fields itself.
+            plan.checkEnums(record.withoutColumns(), this);
         }
     }
 

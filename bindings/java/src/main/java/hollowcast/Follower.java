@@ -61,7 +61,12 @@ final class Follower {
     }
 
     Status status() {
-        return new Status(status, failure, mappings.usage(), fieldWatch.names());
+        return new Status(status, failure, mappings.usage(), columnBytes(), fieldWatch.names());
+    }
+
+    long columnBytes() {
+        State current = state;
+        return current == null ? 0 : current.columnBytes();
     }
 
     boolean isClosing() {

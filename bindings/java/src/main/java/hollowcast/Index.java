@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Finds the records of one version by other fields than their key.
@@ -24,8 +25,10 @@ public final class Index {
     private final String name;
     private final boolean isSorted;
     private final boolean isReversed;
+    /** Whether the only field is a Text without a logical type, whose letter case counts. */
+    private final boolean isOnText;
     private final List<Column> columns;
-    private final List<Run> runs;
+    private final Run[] runs;
     private final CellRun[] cellRuns;
 
     /** An indexed field, with its name for errors. {@code folding} is null unless letter case is ignored. */
@@ -38,17 +41,20 @@ public final class Index {
     /** Matches one key, or all keys that begin with its bytes. */
     private record Bound(byte[] bytes, boolean isPrefix) { }
 
-    Index(Line line, Table table, List<Column> columns, List<Run> runs, CellRun[] cellRuns) {
+    Index(Line line, Table table, List<Column> columns, Run[] runs, CellRun[] cellRuns) {
         this(line, table, columns, runs, cellRuns, false);
     }
 
-    private Index(Line line, Table table, List<Column> columns, List<Run> runs, CellRun[] cellRuns,
+    private Index(Line line, Table table, List<Column> columns, Run[] runs, CellRun[] cellRuns,
             boolean isReversed) {
         this.line = line;
         this.table = table;
         name = line.text(1);
         isSorted = line.word(2).equals("sorted");
         this.isReversed = isReversed;
+        Column first = columns.get(0);
+        isOnText = columns.size() == 1 && first.type.kind() == ValueType.Kind.TEXT && first.label.isEmpty()
+                && first.folding == null;
         this.columns = columns;
         this.runs = runs;
         this.cellRuns = cellRuns;
@@ -62,8 +68,23 @@ public final class Index {
 
     /** Finds the records whose fields have these values. A sorted index needs only the leading ones. */
     public Records find(Object... values) {
-        Bound key = bound(values == null ? new Object[1] : values, false);
-        return () -> isSorted ? between(key, key, true) : new Equal(key.bytes);
+        String text = textOf(values);
+        Bound key = exact(values, text);
+        return () -> isSorted ? between(key, key, true) : matches(key, text, RecordReader.STRUCTS);
+    }
+
+    /** Like {@link #find}, with any kind of result. */
+    <T> Results<T> read(Object[] values, Supplier<? extends Function<Struct, T>> readers) {
+        String text = textOf(values);
+        Bound key = exact(values, text);
+        return () -> {
+            Function<Struct, T> reader = readers.get();
+            if (!isSorted && reader instanceof RecordReader.Planned<T> planned) {
+                return matches(key, text, planned);
+            }
+            return new MappedIterator<>(
+                    isSorted ? between(key, key, true) : matches(key, text, RecordReader.STRUCTS), reader);
+        };
     }
 
     /**
@@ -110,6 +131,20 @@ public final class Index {
             throw new IllegalArgumentException("the index " + name + " is on " + table.name() + ", not on " + type);
         }
         return new TypedIndex<>(this, () -> wrap);
+    }
+
+    /** Returns the only value if it is a text that the index has as it is stored; or else null. */
+    private String textOf(Object[] values) {
+        return isOnText && values != null && values.length == 1 && values[0] instanceof String text ? text : null;
+    }
+
+    private Bound exact(Object[] values, String text) {
+        return text != null ? new Bound(Keys.indexed(text), false)
+                : bound(values == null ? new Object[1] : values, false);
+    }
+
+    private <T> Iterator<T> matches(Bound key, String text, RecordReader<T> reader) {
+        return new Matches<>(cellRuns, runs, key.bytes, text, Xxh3.hash(key.bytes, table.seed), reader);
     }
 
     private Cursor between(Bound from, Bound to, boolean includesTo) {
@@ -164,57 +199,14 @@ public final class Index {
         }
     }
 
-    /** The records of one key in hashed runs, first in those of cells. */
-    private final class Equal extends Rows {
-        private final byte[] key;
-        private final long hash;
-        private int run;
-        private int cellRun = -1;
-        private int cell;
-        private int end;
-
-        Equal(byte[] key) {
-            this.key = key;
-            hash = Xxh3.hash(key, table.seed);
-        }
-
-        @Override
-        Struct advance() {
-            while (cell < end || cellRun + 1 < cellRuns.length) {
-                if (cell < end) {
-                    Struct record = cellRuns[cellRun].recordAt(cell, hash, key);
-                    cell += 4;
-                    if (record != null) {
-                        return record;
-                    }
-                } else {
-                    CellRun next = cellRuns[++cellRun];
-                    int bucket = Part.scale(hash, next.buckets());
-                    cell = next.startOf(bucket);
-                    end = next.startOf(bucket + 1);
-                }
-            }
-            return super.advance();
-        }
-
-        @Override
-        Group nextGroup() {
-            Group group = null;
-            while (group == null && run < runs.size()) {
-                group = runs.get(run++).find(key, hash);
-            }
-            return group;
-        }
-    }
-
     /** Merges the groups between two bounds from sorted runs, of which there are few. */
     private final class Between extends Rows {
-        private final int[] buckets = new int[runs.size()];
+        private final int[] buckets = new int[runs.length];
         private final Bound to;
         private final boolean includesTo;
 
         Between(Bound from, Bound to, boolean includesTo) {
-            Arrays.setAll(buckets, at -> runs.get(at).firstFrom(from.bytes, false, true));
+            Arrays.setAll(buckets, at -> runs[at].firstFrom(from.bytes, false, true));
             this.to = to;
             this.includesTo = includesTo;
         }
@@ -224,7 +216,7 @@ public final class Index {
             Group lowest = null;
             int lowestRun = 0;
             for (int at = 0; at < buckets.length; at++) {
-                Run run = runs.get(at);
+                Run run = runs[at];
                 Group group = buckets[at] == run.buckets() ? null : run.groupAt(run.startOf(buckets[at]));
                 if (group != null && (lowest == null || group.compare(lowest.keyBytes(), false) < 0)) {
                     lowest = group;
@@ -243,13 +235,13 @@ public final class Index {
     /** Like {@link Between}, from the end: also equal keys of several runs, and the rows of a group. */
     private final class Backwards extends Cursor {
         /** The first bucket of each run that has been read, or lies beyond the upper bound. */
-        private final int[] buckets = new int[runs.size()];
+        private final int[] buckets = new int[runs.length];
         private final Bound from;
         private Group group;
         private int at;
 
         Backwards(Bound from, Bound to, boolean includesTo) {
-            Arrays.setAll(buckets, run -> runs.get(run).firstFrom(to.bytes, to.isPrefix, !includesTo));
+            Arrays.setAll(buckets, run -> runs[run].firstFrom(to.bytes, to.isPrefix, !includesTo));
             this.from = from;
         }
 
@@ -267,7 +259,7 @@ public final class Index {
             Group highest = null;
             int highestRun = 0;
             for (int number = 0; number < buckets.length; number++) {
-                Run run = runs.get(number);
+                Run run = runs[number];
                 Group last = buckets[number] == 0 ? null : run.groupAt(run.startOf(buckets[number] - 1));
                 if (last != null && (highest == null || last.compare(highest.keyBytes(), false) >= 0)) {
                     highest = last;

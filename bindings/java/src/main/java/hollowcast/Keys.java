@@ -113,6 +113,22 @@ final class Keys {
         return difference == 0;
     }
 
+    /** Returns the key of a text in an index on only that field. */
+    static byte[] indexed(String text) {
+        byte[] bytes = utf8(text);
+        if (!needsEscape(bytes)) {
+            return bytes;
+        }
+        var key = new ByteArrayOutputStream();
+        appendText(key, bytes, true, false);
+        return key.toByteArray();
+    }
+
+    /** Tells whether a text would be taken for null, or for one with an escape. */
+    private static boolean needsEscape(byte[] text) {
+        return text.length == 0 || (text[0] & 0xFF) <= 1;
+    }
+
     /** Appends the bytes that a value has in the key of an index. An open text may continue. */
     static void appendIndexed(ByteArrayOutputStream key, Index.Column column, Object value, boolean isLast,
             boolean isOpen) {
@@ -200,7 +216,7 @@ final class Keys {
     }
 
     private static void appendText(ByteArrayOutputStream key, byte[] text, boolean isLast, boolean isOpen) {
-        if (text.length == 0 ? !isOpen : (text[0] & 0xFF) <= 1) {
+        if (needsEscape(text) && (text.length > 0 || !isOpen)) {
             key.write(1);
         }
         if (isLast) {
@@ -257,7 +273,8 @@ final class Keys {
         return inverted.append('~').toString();
     }
 
-    private static byte[] bytes(Object field, ValueType type, Object value) {
+    /** Returns the bytes that a Text or Data has for a value. */
+    static byte[] bytes(Object field, ValueType type, Object value) {
         boolean isText = type.kind() == Kind.TEXT;
         String text = isText && type.logical() != null ? type.logical().spell(value) : null;
         if (text != null) {
@@ -273,7 +290,8 @@ final class Keys {
         throw misfit(field, type, value);
     }
 
-    private static BigInteger integer(Object field, ValueType type, Object value) {
+    /** Returns the number that an integer, enum or Bool has for a value. */
+    static BigInteger integer(Object field, ValueType type, Object value) {
         if (type.kind() == Kind.BOOL) {
             if (value instanceof Boolean truth) {
                 return truth ? BigInteger.ONE : BigInteger.ZERO;
@@ -325,7 +343,7 @@ final class Keys {
         return key;
     }
 
-    private static IllegalArgumentException misfit(Object field, ValueType type, Object value) {
+    static IllegalArgumentException misfit(Object field, ValueType type, Object value) {
         String given = value == null ? "null" : "the " + value.getClass().getSimpleName() + " " + value;
         return new IllegalArgumentException(field + " is " + type + ", which cannot be searched for " + given
                 + "; pass a value of the class " + type.natural().getSimpleName());

@@ -21,6 +21,7 @@ final class Layout {
     private final Map<String, Slot> byHandle = new ConcurrentHashMap<>();
     private final Map<List<String>, Slot> bySteps = new HashMap<>();
     private final Map<List<String>, int[]> unions = new ConcurrentHashMap<>();
+    private final Map<List<String>, Integer> numbers = new HashMap<>();
 
     Layout(String name, ClassReader reader) {
         this.reader = reader;
@@ -32,6 +33,11 @@ final class Layout {
         slots.add(slot);
         byName.put(slot.name(), slot);
         bySteps.put(slot.steps(), slot);
+    }
+
+    /** Returns the {@link Slot#number} of a field. */
+    synchronized int numberOf(List<String> steps) {
+        return numbers.computeIfAbsent(steps, absent -> numbers.size());
     }
 
     /** Returns the field with the name that one has in another version, or null. */
@@ -80,8 +86,12 @@ final class Layout {
 
     /** Returns the field for one of a class, or null. If no name is equal, the only similar one counts. */
     Slot match(String field) {
+        Slot equal = find(field);
+        if (equal != null) {
+            return equal;
+        }
         List<Slot> similar = slots.stream().filter(slot -> isSimilar(slot.name(), field)).toList();
-        return similar.size() == 1 ? similar.get(0) : find(field);
+        return similar.size() == 1 ? similar.get(0) : null;
     }
 
     /** Compares names without case and separators, so that {@code unit_price} is {@code unitPrice}. */

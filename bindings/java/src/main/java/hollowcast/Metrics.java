@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Collectors;
 
 /** Formats the {@linkplain Consumer#metrics metrics of consumers} for Prometheus. */
@@ -71,8 +72,18 @@ public final class Metrics {
 
     /** Returns the samples of a consumer that has lost its agent. */
     static List<Sample> failing(List<Sample> last) {
-        return last.stream().map(old -> old.name.equals("hollowcast_refresh_failing")
-                ? new Sample(old.family, old.kind, old.help, old.name, old.labels, 1) : old).toList();
+        return changed(last, "hollowcast_refresh_failing", old -> 1);
+    }
+
+    /** Adds the columns of this process, of which the agent knows nothing. */
+    static List<Sample> withColumns(List<Sample> samples, long bytes) {
+        return bytes == 0 ? samples : changed(samples, "hollowcast_dataset_resident_bytes", old -> old + bytes);
+    }
+
+    private static List<Sample> changed(List<Sample> samples, String name, DoubleUnaryOperator change) {
+        return samples.stream().map(old -> !old.name.equals(name) ? old
+                : new Sample(old.family, old.kind, old.help, name, old.labels, change.applyAsDouble(old.value)))
+                .toList();
     }
 
     private static String series(Sample sample) {

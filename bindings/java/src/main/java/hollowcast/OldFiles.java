@@ -7,9 +7,7 @@ import java.lang.ref.WeakReference;
 import java.nio.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The files that a state with packed rows has replaced: plain shards, and what was compacted. The program may keep
@@ -23,7 +21,7 @@ final class OldFiles {
 
     /** Adds the files that a state with packed rows no longer has, and unloads all. A rollback can need one again. */
     void replace(State old, State next) {
-        if (old != null && partsOf(next).anyMatch(part -> part.packed() != null)) {
+        if (old != null && next.packedShards().findAny().isPresent()) {
             old.files.forEach((name, file) -> {
                 if (file.capacity() > SMALL_FILE && next.files.get(name) != file) {
                     files.add(new WeakReference<>(file));
@@ -37,10 +35,6 @@ final class OldFiles {
     /** Leaves the files mapped, so their records stay valid. */
     void unload() {
         files.removeIf(known -> !unload(known.get()));
-    }
-
-    private static Stream<Part> partsOf(State state) {
-        return state.types().stream().flatMap(type -> Arrays.stream(state.table(type).parts));
     }
 
     /** Returns false if the file is unmapped, or if this JVM leaves that to the garbage collector. */

@@ -16,16 +16,19 @@ import java.util.ArrayList;
  * its own. So damage needs no cases here.
  */
 record PackedDecoder(Unpacker row, ObjectGraph graph) {
+    /** A text that was compared with a string, and need not be decoded again. It lies between two bits. */
+    private record Known(int pointer, String text, long start, long end) { }
+
     /** Returns the values of the wanted fields. It stops after the last of them. */
     Object[] record(StructPlan plan) {
         int shape = row.section.shape;
         Path path = row.section.fields[0];
         int dataWords = plan.pointers.length > 0 ? (char) shape : Math.min((char) shape, plan.wantedWords.length);
-        return fields(plan, path, row.wantedWords(path, dataWords, plan.wantedWords), 0, shape >>> 16, 0);
+        return fields(plan, path, row.wantedWords(path, dataWords, plan.wantedWords), 0, shape >>> 16, 0, null);
     }
 
-    /** Like {@link #record}, but returns null unless a text has the bytes of a key. Until then, nothing is built. */
-    Object[] recordWithKey(StructPlan plan, Slot key, byte[] bytes) {
+    /** Like {@link #record}, for {@link RecordReader#readIfText}. Nothing is built until the text is compared. */
+    Object[] recordWithKey(StructPlan plan, Slot key, byte[] bytes, int from, String text) {
         int shape = row.section.shape;
         if (key.offset() >= shape >>> 16) {
             return null;
@@ -36,18 +39,23 @@ record PackedDecoder(Unpacker row, ObjectGraph graph) {
         row.skipPointers(path, 0, next, 0);
         long nextStart = row.bit;
         row.skipPointers(path, next, key.offset(), 0);
-        if (!row.hasNextText(key, bytes, Integer.BYTES)) {
+        long keyStart = row.bit;
+        if (!row.hasNextText(key, bytes, from)) {
             return null;
         } else if (plan.firstPointer > key.offset()) {
-            next++;
-        } else {
-            row.bit = nextStart;
+            return fields(plan, path, words, next + 1, shape >>> 16, 0, null);
         }
-        return fields(plan, path, words, next, shape >>> 16, 0);
+        Known known = text == null ? null : new Known(key.offset(), text, keyStart, row.bit);
+        row.bit = nextStart;
+        return fields(plan, path, words, next, shape >>> 16, 0, known);
     }
 
-    /** Reads a struct whose data words have been read, and whose pointers before {@code first} have been passed. */
-    private Object[] fields(StructPlan plan, Path path, long[] words, int first, int pointers, int depth) {
+    /**
+     * Reads a struct whose data words have been read, and whose pointers before {@code first} have been passed.
+     *
+     * @param known may be null
+     */
+    private Object[] fields(StructPlan plan, Path path, long[] words, int first, int pointers, int depth, Known known) {
         Object[] values = plan.readData(words, graph);
         int next = first;
         long lastStart = 0;
@@ -57,6 +65,11 @@ record PackedDecoder(Unpacker row, ObjectGraph graph) {
             try {
                 if (!value.isPresent(words)) {
                     field.store(values, value.reading().absent());
+                } else if (known != null && pointer == known.pointer && value.step() == Step.TEXT) {
+                    lastStart = known.start;
+                    row.bit = known.end;
+                    next = pointer + 1;
+                    field.store(values, value.reading().finish(known.text, graph));
                 } else if (pointer >= pointers) {
                     field.store(values, value.readNull(graph));
                 } else {
@@ -112,7 +125,7 @@ record PackedDecoder(Unpacker row, ObjectGraph graph) {
         ObjectPlan object = plan.reading().object();
         PackedCursor.checkElements(path, shape >>> 16, depth);
         long[] words = row.wantedWords(path, (char) shape, object.allFields.wantedWords);
-        Object[] values = fields(object.allFields, path, words, 0, shape >>> 16, depth);
+        Object[] values = fields(object.allFields, path, words, 0, shape >>> 16, depth, null);
         return plan.reading().finish(object.build(values), graph);
     }
 

@@ -10,6 +10,9 @@ final class PackedRows {
     static final int CODE = 16;
     static final int LANE = 1 + CODE;
 
+    final ByteBuffer file;
+    final int slots;
+    final Columns columns;
     final ByteBuffer rows;
     /** The position of the rows in the file. */
     final int rowsAt;
@@ -33,7 +36,10 @@ final class PackedRows {
     record Path(int header, int end, int firstChild, int children, int tokens, int tokenBits) { }
 
     /** Checks the section at a position, one of {@code shards} in its table. Damage causes a RuntimeException. */
-    PackedRows(ByteBuffer file, int at, int slots, int shape, int shards) {
+    PackedRows(ByteBuffer file, int at, int slots, int shape, int shards, Columns columns) {
+        this.file = file;
+        this.slots = slots;
+        this.columns = columns;
         ByteBuffer rest = file.duplicate().position(at);
         ByteBuffer head = cut(rest, 5);
         this.shape = shape;

@@ -52,13 +52,37 @@ record Part(ByteBuffer file, Layout layout, int first, int shape, int count, Byt
         return count;
     }
 
+    /** Returns a bit for each of 64 rows that is neither dead nor a copy. The first is a multiple of 64. */
+    long liveFrom(int firstRow) {
+        int word = firstRow >>> 6;
+        long rows = count - firstRow >= Long.SIZE ? -1 : (1L << count - firstRow) - 1;
+        long dead = markWidth == 1 || marks == null ? marksAt(word)
+                : evenBits(marksAt(2 * word)) | evenBits(marksAt(2 * word + 1)) << 32;
+        return rows & ~dead & (populated == null ? -1 : wordOf(populated, word));
+    }
+
+    /** Moves the lower bit of each pair into the lower half. */
+    private static long evenBits(long pairs) {
+        long bits = pairs & 0x5555555555555555L;
+        bits = (bits | bits >>> 1) & 0x3333333333333333L;
+        bits = (bits | bits >>> 2) & 0x0F0F0F0F0F0F0F0FL;
+        bits = (bits | bits >>> 4) & 0x00FF00FF00FF00FFL;
+        bits = (bits | bits >>> 8) & 0x0000FFFF0000FFFFL;
+        return (bits | bits >>> 16) & 0xFFFFFFFFL;
+    }
+
     private long marksAt(int word) {
-        if (marks == null || 8 * word + 8 <= marks.capacity()) {
-            return marks == null ? 0 : marks.getLong(8 * word);
+        return marks == null ? 0 : wordOf(marks, word);
+    }
+
+    /** Beyond the end of the area, the bits are zero. */
+    private static long wordOf(ByteBuffer area, int word) {
+        if (8 * word + 8 <= area.capacity()) {
+            return area.getLong(8 * word);
         }
         long bits = 0;
-        for (int at = 8 * word; at < marks.capacity(); at++) {
-            bits |= (marks.get(at) & 0xFFL) << 8 * at;
+        for (int at = 8 * word; at < area.capacity(); at++) {
+            bits |= (area.get(at) & 0xFFL) << 8 * at;
         }
         return bits;
     }
@@ -75,7 +99,13 @@ record Part(ByteBuffer file, Layout layout, int first, int shape, int count, Byt
         return recordAt(positionOf(row));
     }
 
+    /** Returns a record that reads from the columns of its shard, and lets them be built. */
     Struct recordInScan(int row) {
+        return recordAt(packed == null ? positionOf(row) : ~row);
+    }
+
+    /** Like {@link #record}, for rows that are read in order. */
+    Struct recordWithoutColumns(int row) {
         return recordAt(packed == null ? positionOf(row) : packed.positionWithoutPrefetch(row));
     }
 

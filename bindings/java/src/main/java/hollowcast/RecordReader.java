@@ -6,10 +6,14 @@ import java.util.function.Function;
 interface RecordReader<T> extends Function<Struct, T> {
     RecordReader<Struct> STRUCTS = record -> record;
 
-    /** Reads the row at a position if its key, which is one text without a default, has these bytes; or else null. */
-    default T readIfKey(Part part, int position, Slot key, byte[] bytes) {
+    /**
+     * Reads the row at a position if a Text without a default has the bytes from an index on; or else returns null.
+     *
+     * @param text the string of those bytes, which the result may use instead of a copy; or null
+     */
+    default T readIfText(Part part, int position, Slot key, byte[] bytes, int from, String text) {
         Struct record = part.recordAt(position);
-        return record.hasText(key, bytes, Integer.BYTES) ? apply(record) : null;
+        return record.hasText(key, bytes, from) ? apply(record) : null;
     }
 
     /** Builds the objects of a class without references. For a packed row, it compares the key in the same pass. */
@@ -20,12 +24,12 @@ interface RecordReader<T> extends Function<Struct, T> {
         }
 
         @Override
-        public T readIfKey(Part part, int position, Slot key, byte[] bytes) {
+        public T readIfText(Part part, int position, Slot key, byte[] bytes, int from, String text) {
             if (part.packed() == null || key.outer() != null || key.conditions() != null) {
-                return RecordReader.super.readIfKey(part, position, key, bytes);
+                return RecordReader.super.readIfText(part, position, key, bytes, from, text);
             }
             Object[] values = new PackedDecoder(new Unpacker(part.packed(), position, null), null)
-                    .recordWithKey(plan.allFields, key, bytes);
+                    .recordWithKey(plan.allFields, key, bytes, from, text);
             return values == null ? null : type.cast(plan.build(values));
         }
     }

@@ -60,7 +60,7 @@ final class Schema {
         }
         int offset = line.count(3) * (type.isPointer() ? 1 : type.width());
         long defaultBits = type.width() == 0 ? 0 : line.number(4);
-        return new Slot(owner, null, steps, type, offset, defaultBits, defaultMessage, conditions, line.text(6),
-                line.text(8));
+        return new Slot(owner, owner.numberOf(steps), null, steps, type, offset, defaultBits, defaultMessage,
+                conditions, line.text(6), line.text(8));
     }
 }

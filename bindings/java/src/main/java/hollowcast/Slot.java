@@ -7,20 +7,21 @@ import java.util.stream.Stream;
 /**
  * Where a field lies, seen from the struct {@code owner}.
  *
+ * @param number tells it from the owner's other fields, also from the nested ones. It counts from 0
  * @param outer the field with the nested struct that holds this one; null if the owner holds it
  * @param steps the names of the structs and groups around the field, and its own
  * @param offset counts bits, or pointers for a pointer
  * @param defaultMessage has the value of a null pointer at its root; null if there is none
  * @param conditions pairs of a byte in the data section and the value that it must have; null if there are none
  */
-record Slot(Layout owner, Slot outer, List<String> steps, ValueType type, int offset, long defaultBits,
+record Slot(Layout owner, int number, Slot outer, List<String> steps, ValueType type, int offset, long defaultBits,
         ByteBuffer defaultMessage, int[] conditions, String references, String label) {
 
     /** Continues the way to this field with a field of the struct that it holds. */
     Slot then(Slot inner) {
-        return new Slot(owner, inner.outer == null ? this : then(inner.outer),
-                Stream.concat(steps.stream(), inner.steps.stream()).toList(), inner.type, inner.offset,
-                inner.defaultBits, inner.defaultMessage, inner.conditions, inner.references, inner.label);
+        List<String> all = Stream.concat(steps.stream(), inner.steps.stream()).toList();
+        return new Slot(owner, owner.numberOf(all), inner.outer == null ? this : then(inner.outer), all, inner.type,
+                inner.offset, inner.defaultBits, inner.defaultMessage, inner.conditions, inner.references, inner.label);
     }
 
     /** Tells whether a text names the stored type, the logical type with or without its arguments, or both. */

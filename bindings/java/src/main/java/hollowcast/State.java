@@ -69,6 +69,16 @@ public final class State {
         return lines.toString();
     }
 
+    /** Returns the shards that have packed rows. */
+    Stream<Part> packedShards() {
+        return tables.values().stream().flatMap(table -> Arrays.stream(table.parts))
+                .filter(part -> part.packed() != null);
+    }
+
+    long columnBytes() {
+        return packedShards().mapToLong(shard -> shard.packed().columns.bytes()).sum();
+    }
+
     /** Returns the number of the version. */
     public long version() {
         return version;
@@ -122,7 +132,7 @@ public final class State {
             return cached;
         }
         Table table = table(type);
-        var typed = new TypedTable<>(table, readers(table.layout, wanted));
+        var typed = new TypedTable<>(table, wanted, readers(table.layout, wanted));
         if (cached == null) {
             typedTables.put(wanted, typed);
         }

@@ -15,9 +15,12 @@ public final class Status {
     private final Line line;
     private final HollowcastException failure;
     private final Mappings.Usage usage;
+    private final long columnBytes;
     private final List<String> unfilledFields;
 
-    Status(Line line, HollowcastException failure, Mappings.Usage usage, List<String> unfilledFields) {
+    Status(Line line, HollowcastException failure, Mappings.Usage usage, long columnBytes,
+            List<String> unfilledFields) {
+        this.columnBytes = columnBytes;
         this.line = line;
         this.failure = failure;
         this.usage = usage;
@@ -75,6 +78,14 @@ public final class Status {
     }
 
     /**
+     * Returns the heap that scans and filters have taken for the columns of the current state. It is at most a quarter
+     * of the size of the packed rows, and not part of {@link #mappedBytes}.
+     */
+    public long columnBytes() {
+        return columnBytes;
+    }
+
+    /**
      * Returns the fields that the program names and the state does not fill, such as {@code Item.price}, sorted. They
      * read as null, 0 or another default. A program names fields by {@code require}, its classes, generated code, an
      * index or a {@link Field}.
@@ -123,6 +134,11 @@ public final class Status {
         return retiredFiles();
     }
 
+    /** Returns {@link #columnBytes}. */
+    public long getColumnBytes() {
+        return columnBytes;
+    }
+
     /** Returns {@link #unfilledFields}. */
     public List<String> getUnfilledFields() {
         return unfilledFields;
@@ -139,6 +155,7 @@ public final class Status {
         fields.put("mappedBytes", getMappedBytes());
         fields.put("retiredBytes", getRetiredBytes());
         fields.put("retiredFiles", getRetiredFiles());
+        fields.put("columnBytes", getColumnBytes());
         fields.put("unfilledFields", getUnfilledFields());
         packing().ifPresent(packing -> fields.put("packing", packing));
         return fields;

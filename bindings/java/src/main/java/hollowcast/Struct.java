@@ -39,6 +39,7 @@ import java.util.NoSuchElementException;
 public final class Struct {
     final ByteBuffer file;
     final Layout layout;
+    /** The position in the file. A packed row of a scan has the complement of its number, which columns need. */
     private final int at;
     /** The number of data words in the lower half, and that of the pointers in the upper one. */
     private final int shape;
@@ -198,6 +199,11 @@ public final class Struct {
     }
 
     boolean isNull(Slot slot) {
+        Column column = slot == null ? null : column(slot);
+        return column == null ? isNullInRow(slot) : column.code(~at) == 0;
+    }
+
+    private boolean isNullInRow(Slot slot) {
         if (packed != null && slot != null && slot.type().isPointer() && isOwn(slot)) {
             return unpacker().isNull(slot);
         }
@@ -218,8 +224,12 @@ public final class Struct {
 
     /** Returns the values of the fields that a plan wants. */
     Object[] decode(StructPlan plan, ObjectGraph graph) {
-        return packed == null ? new PlainDecoder(file, null, graph).struct(plan, at, shape, 0)
-                : new PackedDecoder(new Unpacker(packed, at, starts), graph).record(plan);
+        if (packed == null) {
+            return new PlainDecoder(file, null, graph).struct(plan, at, shape, 0);
+        }
+        Object[] values = at < 0 && plan.suitsColumns ? plan.readColumns(this, ~at, graph) : null;
+        return values != null ? values
+                : new PackedDecoder(new Unpacker(packed, position(), starts), graph).record(plan);
     }
 
     private boolean getBoolean(Slot slot) {
@@ -227,11 +237,18 @@ public final class Struct {
     }
 
     private int getInt(Slot slot) {
-        return Values.toInt(slot, slot.type(), number(slot, slot.type().isInteger(), int.class));
+        return Values.toInt(slot, slot.type(), integer(slot, int.class));
     }
 
     private long getLong(Slot slot) {
-        return slot.type().toLong(number(slot, slot.type().isInteger(), long.class));
+        return integer(slot, long.class);
+    }
+
+    /** The most common read in a loop takes the shortest way to its column. */
+    private long integer(Slot slot, Class<?> wanted) {
+        Column column = at < 0 && packed != null && slot.type().isInteger() ? packed.columns.known(slot) : null;
+        long code = column == null ? 0 : column.code(~at);
+        return code != 0 ? column.integer(code) : slot.type().toLong(number(slot, slot.type().isInteger(), wanted));
     }
 
     private double getDouble(Slot slot) {
@@ -242,6 +259,18 @@ public final class Struct {
         if (!fits) {
             throw Values.misfit(slot, slot.type(), wanted);
         }
+        Column column = column(slot);
+        if (column == null) {
+            return numberInRow(slot);
+        }
+        long code = column.code(~at);
+        if (code == 0) {
+            throw nullNumber(slot);
+        }
+        return column.bits(code);
+    }
+
+    private long numberInRow(Slot slot) {
         if (packed == null && slot.outer() == null && slot.conditions() == null) {
             return slot.type().truncate(plainWord(file, at, shape, slot.offset()) ^ slot.defaultBits());
         } else if (packed != null && slot.outer() == null && slot.conditions() != null
@@ -275,13 +304,24 @@ public final class Struct {
     }
 
     String getString(Slot slot) {
-        if (packed != null && slot.type().kind() == Kind.TEXT && isOwn(slot)) {
-            String text = unpacker().text(slot);
-            return text != null || slot.defaultMessage() == null ? text : get(slot, String.class);
+        if (slot.type().kind() != Kind.TEXT) {
+            return get(slot, String.class);
         }
-        Struct holder = slot.type().kind() == Kind.TEXT ? holder(slot) : null;
+        String text = storedText(slot);
+        return text != null || slot.defaultMessage() == null ? text : get(slot, String.class);
+    }
+
+    /** Returns a Text, or null where the schema's default would take its place. */
+    String storedText(Slot slot) {
+        Column column = column(slot);
+        if (column != null) {
+            return column.text(column.code(~at));
+        } else if (packed != null && isOwn(slot)) {
+            return unpacker().text(slot);
+        }
+        Struct holder = holder(slot);
         long target = holder == null ? Values.NULL : holder.target(slot);
-        return target == Values.NULL ? get(slot, String.class) : Values.text(slot.type(), holder.file, target);
+        return target == Values.NULL ? null : Values.text(slot.type(), holder.file, target);
     }
 
     <T> T get(Slot slot, Class<T> wanted) {
@@ -289,12 +329,17 @@ public final class Struct {
         if (!Values.fits(type, wanted)) {
             return wanted.cast(converted(slot, type, wanted, JavaType.of(wanted)));
         }
-        if (packed != null && type.kind() == Kind.TEXT && isOwn(slot)
+        if (packed != null && type.kind() == Kind.TEXT
                 && (wanted == String.class || wanted == Object.class && type.logical() == null)) {
-            String text = unpacker().text(slot);
+            String text = storedText(slot);
             if (text != null || slot.defaultMessage() == null) {
                 return wanted.cast(text);
             }
+        }
+        Column column = type.isPointer() ? null : column(slot);
+        if (column != null) {
+            long code = column.code(~at);
+            return code == 0 ? null : wanted.cast(Values.read(slot, type, null, column.bits(code), wanted));
         }
         Struct holder = holder(slot);
         if (holder == null) {
@@ -333,7 +378,7 @@ public final class Struct {
 
     /** Returns a plain struct. It has one buffer for all fields of a packed one. */
     Struct unpacked() {
-        return packed == null ? this : new Unpacker(packed, at, null).record(layout);
+        return packed == null ? this : new Unpacker(packed, position(), null).record(layout);
     }
 
     /** A lookup of one field allocates nothing for later ones. */
@@ -342,7 +387,21 @@ public final class Struct {
             starts = new int[bytesOf(packed.shape) / 8 + 1];
         }
         wasRead = true;
-        return new Unpacker(packed, at, starts);
+        return new Unpacker(packed, position(), starts);
+    }
+
+    /** Returns the same record as a lookup would, which neither reads nor builds columns. */
+    Struct withoutColumns() {
+        return packed == null ? this : new Struct(file, layout, position(), shape, packed);
+    }
+
+    private int position() {
+        return at < 0 ? packed.positionWithoutPrefetch(~at) : at;
+    }
+
+    /** Returns the column of a field, if this is a packed row of a scan and its shard has one; or else null. */
+    Column column(Slot slot) {
+        return packed == null || at >= 0 ? null : packed.columns.forLoop(packed, slot, !wasRead);
     }
 
     private boolean isOwn(Slot slot) {

@@ -153,24 +153,41 @@ public final class Table implements Records {
 
     @Override
     public Iterator<Struct> iterator() {
-        return new Cursor() {
-            private int number;
-            private int next;
+        return new Scan(parts, Filter.ALL);
+    }
 
-            @Override
-            Struct advance() {
-                for (; number < parts.length; number++, next = 0) {
-                    Part part = parts[number];
-                    while (next < part.count()) {
-                        int row = next++;
-                        if (!part.isCopy(row) && (part.marksOf(row) & Part.DEAD) == 0) {
-                            return part.recordInScan(row);
-                        }
-                    }
-                }
-                return null;
-            }
-        };
+    /**
+     * Finds the records in which a field has a value, in no particular order. It needs no index: it tests all records,
+     * but reads only the matches. Null never matches.
+     *
+     * @param field a text, number, enum or Bool. The name may be dotted, and {@code unitPrice} also finds
+     *     {@code unit_price}
+     * @param value of a class that {@link Struct} lists for the type, or that a producer has published
+     * @throws IllegalArgumentException if there is no such field, or the value is null or does not fit it
+     */
+    public Records where(String field, Object value) {
+        return passing(Filter.equalTo(filtered(field), value));
+    }
+
+    /**
+     * Like {@link #where(String, Object)}, for the numbers from one up to another one, which is left out, as in
+     * {@link Index#range}. NaN never matches. For a UInt64, a {@code long} is taken as unsigned.
+     *
+     * @param from any number, or null for no bound
+     * @param to the same
+     * @throws IllegalArgumentException if there is no such field, or it or a bound is no number
+     */
+    public Records where(String field, Object from, Object to) {
+        return passing(Filter.between(filtered(field), from, to));
+    }
+
+    private Slot filtered(String field) {
+        Slot slot = layout.match(field);
+        return slot != null ? slot : layout.get(field);
+    }
+
+    private Records passing(Filter filter) {
+        return () -> new Scan(parts, filter);
     }
 
     /** Returns the record with the bytes of a key. It is null also for a key of another part. */
@@ -288,7 +305,7 @@ public final class Table implements Records {
             return hasKey ? reader.apply(part.recordAt(position)) : null;
         } else if (hasTextKey && bytes.length > Integer.BYTES && key[0].defaultMessage() == null) {
             // Only an empty text, or a default, may be stored as a null pointer.
-            return reader.readIfKey(part, position, key[0], bytes);
+            return reader.readIfText(part, position, key[0], bytes, Integer.BYTES, null);
         }
         Struct record = part.recordAt(position);
         return Keys.isOf(record, key, bytes) ? reader.apply(record) : null;

@@ -1,5 +1,6 @@
 package hollowcast;
 
+import java.util.Iterator;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -19,13 +20,13 @@ public final class TypedIndex<T> {
 
     /** Like {@link Index#get}. */
     public T get(Object... values) {
-        Struct found = index.get(values);
-        return found == null ? null : wrap.get().apply(found);
+        Iterator<T> found = find(values).iterator();
+        return found.hasNext() ? found.next() : null;
     }
 
     /** Like {@link Index#find}. */
     public Results<T> find(Object... values) {
-        return typed(index.find(values));
+        return index.read(values, wrap);
     }
 
     /** Like {@link Index#startingWith}. */

@@ -15,10 +15,12 @@ import java.util.function.Supplier;
  */
 public final class TypedTable<T> implements Results<T> {
     final Table table;
+    private final Class<T> type;
     private final Supplier<RecordReader<T>> readers;
 
-    TypedTable(Table table, Supplier<RecordReader<T>> readers) {
+    TypedTable(Table table, Class<T> type, Supplier<RecordReader<T>> readers) {
         this.table = table;
+        this.type = type;
         this.readers = readers;
     }
 
@@ -37,8 +39,30 @@ public final class TypedTable<T> implements Results<T> {
         return Collections.unmodifiableList(table.readMany(keys, readers.get()));
     }
 
+    /**
+     * Like {@link Table#where(String, Object)}. Only the matches become objects, and the class need not declare the
+     * field. If it does and this version lacks the field, that is null in all records, so none matches.
+     */
+    public Results<T> where(String field, Object value) {
+        return isMissing(field) ? Collections::emptyIterator : typed(table.where(field, value));
+    }
+
+    /** Like {@link #where(String, Object)}, for a range as in {@link Table#where(String, Object, Object)}. */
+    public Results<T> where(String field, Object from, Object to) {
+        return isMissing(field) ? Collections::emptyIterator : typed(table.where(field, from, to));
+    }
+
     @Override
     public Iterator<T> iterator() {
         return new MappedIterator<>(table.iterator(), readers.get());
+    }
+
+    private Results<T> typed(Records records) {
+        return () -> new MappedIterator<>(records.iterator(), readers.get());
+    }
+
+    private boolean isMissing(String field) {
+        return table.layout.match(field) == null && JavaType.of(type).declaredProperties().stream()
+                .anyMatch(property -> Layout.isSimilar(property.name(), field));
     }
 }

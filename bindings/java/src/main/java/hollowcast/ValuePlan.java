@@ -55,7 +55,11 @@ record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePla
         if (!isPresent(words)) {
             return reading.absent();
         }
-        long bits = type.truncate(words[slot.offset() >>> 6] >>> slot.offset() ^ slot.defaultBits());
+        return readBits(type.truncate(words[slot.offset() >>> 6] >>> slot.offset() ^ slot.defaultBits()), graph);
+    }
+
+    /** Reads a value that is no pointer, and not null. */
+    Object readBits(long bits, ObjectGraph graph) {
         if (step == Step.LONG) {
             return reading.finish(type.toLong(bits), graph);
         } else if (step == Step.INT) {

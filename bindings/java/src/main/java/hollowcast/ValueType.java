@@ -92,6 +92,17 @@ record ValueType(Kind kind, int width, String name, Logical logical, ValueType e
         return kind == Kind.UINT && bits < 0 ? toBigInteger(bits).doubleValue() : toLong(bits);
     }
 
+    /** Maps a number, enum or Bool to a long of the same order. NaN lies beyond the infinities. */
+    long rank(long bits) {
+        return kind == Kind.FLOAT ? rankOf(toDouble(bits)) : kind == Kind.UINT ? bits ^ Long.MIN_VALUE : toLong(bits);
+    }
+
+    /** Returns the rank of a float. Both zeros have the same one. */
+    static long rankOf(double number) {
+        long bits = Double.doubleToRawLongBits(number);
+        return bits < 0 ? Long.MIN_VALUE - bits : bits;
+    }
+
     BigInteger toBigInteger(long bits) {
         return kind == Kind.UINT && bits < 0
                 ? BigInteger.valueOf(bits & Long.MAX_VALUE).setBit(63) : BigInteger.valueOf(toLong(bits));

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -25,6 +26,8 @@ final class ViewReader {
     private final Map<String, Table> tables = new HashMap<>();
     private final Map<String, Index> indexes = new HashMap<>();
     private final Map<String, IntervalIndex> intervals = new HashMap<>();
+    /** The columns of the state before, by the mapping of their shard. A replaced file has another mapping. */
+    private final Map<ByteBuffer, Columns> earlierColumns = new IdentityHashMap<>();
     private Schema schema;
     private IntBuffer folding;
 
@@ -51,7 +54,7 @@ final class ViewReader {
     /**
      * Reads a view. One that breaks the specification causes a RuntimeException.
      *
-     * @param before the state whose schema is used again; null at the start
+     * @param before the state whose schema and columns are used again; null at the start
      * @param socketFolder replaces the folder that the view names, unless it is null
      */
     static State read(List<Line> view, State before, Path socketFolder, Mappings mappings,
@@ -74,6 +77,9 @@ final class ViewReader {
                         ? before.schema : new Schema(line.word(1), view, classes.get());
                 default -> { }
             }
+        }
+        if (before != null) {
+            before.packedShards().forEach(shard -> reader.earlierColumns.put(shard.file(), shard.packed().columns));
         }
         sections(view, "table").forEach(reader::table);
         return new State(view, reader.schema, byName, tags, reader.tables, reader.indexes, reader.intervals);
@@ -142,7 +148,7 @@ final class ViewReader {
         } else {
             CellRun[] cellRuns = lines.stream().filter(line -> line.verb().equals("cells") && line.count(3) > 0)
                     .map(line -> cellRun(line, table.layout, parts)).toArray(CellRun[]::new);
-            indexes.put(name, new Index(lines.get(0), table, columns, runs, cellRuns));
+            indexes.put(name, new Index(lines.get(0), table, columns, runs.toArray(Run[]::new), cellRuns));
         }
     }
 
@@ -176,11 +182,18 @@ final class ViewReader {
         int first = offsetOf(line.word(1));
         int shape = line.count(3) | line.count(4) << 16;
         PackedRows packed = line.verb().equals("packed")
-                ? new PackedRows(file, first, (int) count, shape, packedShards) : null;
+                ? new PackedRows(file, first, (int) count, shape, packedShards, columns(file, first, layout)) : null;
         return new Part(file, layout, first, packed == null ? shape : 0,
                 (int) count, range(line.word(5), (markWidth * count + 7) / 8), markWidth,
                 isShard ? range(line.word(6), (count + 7) / 8) : null,
                 isShard ? range(line.word(7), (count + 2) / 3) : null, isShard ? line.number(8) : 0, packed);
+    }
+
+    /** A packed section reaches to the end of its file, which thus has only one. */
+    private Columns columns(ByteBuffer file, int first, Layout layout) {
+        Columns earlier = earlierColumns.get(file);
+        return earlier != null ? earlier.continuedIn(layout)
+                : new Columns(layout, file.capacity() - first, HeapShare.OF_PROCESS);
     }
 
     private static Part[] chosen(List<Part> parts, List<String> numbers) {

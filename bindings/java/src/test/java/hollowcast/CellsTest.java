@@ -2,9 +2,9 @@ package hollowcast;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -13,32 +13,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.AnnotatedElementContext;
-import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.io.TempDirFactory;
 
 /** Hash indexes without keys. */
 class CellsTest extends Fixture {
     private static final int COUNT = 2000;
     private static final List<String> ODD_NAMES = Arrays.asList(null, "", "\1", "\1\1", "größer", "same", "same");
 
-    @TempDir(factory = OnDisk.class)
-    Path stateDirectory;
     private Consumer consumer;
-
-    /** The temporary folder may be on tmpfs, where rows cannot be packed. */
-    static final class OnDisk implements TempDirFactory {
-        @Override
-        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context) throws IOException {
-            return Files.createTempDirectory(Path.of("/var/tmp"), "hollowcast");
-        }
-    }
 
     @AfterEach
     void close() {
@@ -62,13 +52,39 @@ class CellsTest extends Fixture {
         checkAll(state);
     }
 
+    record Around(String before, String name, int stock, String after) { }
+
+    @Test
+    void aClassGetsTheFieldsAroundItsKeyAndCanSkipAMisfit() throws Exception {
+        publishRows("before @1 :Text; name @2 :Text; skipped @3 :Text; after @4 :Text; stock @5 :Int64;",
+                IntStream.range(0, COUNT).mapToObj(id -> "{'id':%d,'before':'b%<d','skipped':'s%<d','after':'a%<d',"
+                        .formatted(id) + "'name':'teapot %d','stock':%d}".formatted(Math.max(id, 1),
+                                id == 0 ? Long.MAX_VALUE : id)), "--packed");
+        TypedIndex<Around> index = open(true, builder -> builder.hashIndex("name", "Row", "name")).state()
+                .index("name", Around.class);
+        for (int id = 2; id < COUNT; id++) {
+            assertEquals(new Around("b" + id, "teapot " + id, id, "a" + id), index.get("teapot " + id));
+        }
+        assertNull(index.get("teapot"));
+
+        var found = new TreeSet<String>();
+        for (Iterator<Around> both = index.find("teapot 1").iterator(); both.hasNext();) {
+            try {
+                found.add(both.next().after());
+            } catch (IllegalArgumentException tooLarge) {
+                found.add("misfit");
+            }
+        }
+        assertEquals(Set.of("a1", "misfit"), found);
+    }
+
     @Test
     void damagedCellsFindNoWrongRecord() throws Exception {
         open(false, "name");
         Path file;
-        try (Stream<Path> notes = Files.list(stateDirectory.resolve("derived"))) {
+        try (Stream<Path> notes = Files.list(disk().resolve("derived"))) {
             String section = Files.readString(notes.findFirst().orElseThrow()).strip().split(" ")[1];
-            file = stateDirectory.resolve("segments/" + section + ".seg");
+            file = disk().resolve("segments/" + section + ".seg");
         }
         byte[] intact = Files.readAllBytes(file);
         assertTrue(intact.length < 6 * COUNT, "it has no keys");
@@ -117,8 +133,8 @@ class CellsTest extends Fixture {
             records.append(line(id, id));
         }
         Files.writeString(folder.resolve("all.jsonl"), records);
-        run("publish", "Item=all.jsonl", "--key=id", "--column=big=uint64");
-        ConsumerBuilder builder = Consumer.builder(dataset.url()).stateDirectory(stateDirectory).packed(isPacked);
+        run("publish", "Item=all.jsonl", "--key=id", "--column=big=uint64", "--packed=false");
+        ConsumerBuilder builder = Consumer.builder(dataset.url()).stateDirectory(disk()).packed(isPacked);
         Stream.of(indexes).forEach(name -> builder.hashIndex(name, "Item", name));
         consumer = builder.start();
     }

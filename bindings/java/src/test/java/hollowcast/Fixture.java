@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
@@ -27,6 +29,7 @@ abstract class Fixture {
     Path folder;
     TestDataset dataset;
     final List<String> warnings = new CopyOnWriteArrayList<>();
+    private Path disk;
 
     @BeforeEach
     void begin() {
@@ -34,8 +37,37 @@ abstract class Fixture {
     }
 
     @AfterEach
-    void end() {
+    void end() throws IOException, InterruptedException {
         dataset.close();
+        if (disk != null) {
+            run(new ProcessBuilder("rm", "-r", disk.toString()));
+        }
+    }
+
+    /** Returns a folder in which an agent can pack rows. The temporary folder may be on tmpfs. */
+    Path disk() throws IOException {
+        if (disk == null) {
+            disk = Files.createTempDirectory(Path.of("/var/tmp"), "hollowcast");
+        }
+        return disk;
+    }
+
+    /** Publishes JSON lines, with single quotes for double ones, as the type Row with the key id and more fields. */
+    void publishRows(String fields, Stream<String> records, String... options) throws Exception {
+        Files.writeString(folder.resolve("schema.capnp"), """
+                @0xd1c0a5e5b1a2c3d9;
+                using H = import "/hollowcast.capnp";
+                struct Row $H.key(["id"]) { id @0 :Int32; %s }
+                """.formatted(fields));
+        Files.write(folder.resolve("rows.jsonl"), records.map(one -> one.replace('\'', '"')).toList());
+        run("publish", Stream.concat(Stream.of("Row=rows.jsonl", "--schema=schema.capnp", "--allow-missing"),
+                Stream.of(options)).toArray(String[]::new));
+    }
+
+    /** Starts a consumer with rows of one form, which is closed with the dataset. */
+    Consumer open(boolean isPacked, UnaryOperator<ConsumerBuilder> options) throws IOException {
+        String states = Files.createTempDirectory(disk(), "state").toString();
+        return dataset.open(builder -> options.apply(builder.agent(null, "--state-dir", states).packed(isPacked)));
     }
 
     ProducerBuilder builder() {

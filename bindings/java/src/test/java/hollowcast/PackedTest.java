@@ -120,7 +120,7 @@ class PackedTest extends Fixture {
             ByteBuffer file = bytesOf(path);
             ByteBuffer plain = bytesOf(Path.of(path.toString().replaceFirst("packed$", "rows")));
             int shape = file.getInt(24);
-            var section = new PackedRows(file, 8, file.getInt(20), shape, 1);
+            var section = new PackedRows(file, 8, file.getInt(20), shape, 1, null);
             for (int row = 0; row < file.getInt(20); row++) {
                 Struct found = new Unpacker(section, section.positionOf(row), null)
                         .record(new Layout("Row", null));
@@ -185,8 +185,11 @@ class PackedTest extends Fixture {
         RecordReader<Whole> reader = items.layout.reader.readers(state, items.layout, Whole.class).get();
         Part shard = items.parts[0];
         for (Slot key : List.of(items.layout.get("country"), items.layout.get("name"))) {
-            errors += countDamage(() -> reader.readIfKey(shard, shard.positionOf(first), key, Keys.primary("Germany")));
+            errors += countDamage(() -> reader.readIfText(shard, shard.positionOf(first), key, Keys.indexed("Germany"),
+                    0, "Germany"));
         }
+        errors += countDamage(() -> items.where("price", 1, null).iterator().hasNext());
+        errors += countDamage(() -> items.where("country", "Germany").iterator().hasNext());
         return OptionalInt.of(errors);
     }
 
@@ -221,12 +224,10 @@ class PackedTest extends Fixture {
 
     @Test
     void plainRowsLeaveMemoryThoughTheProgramKeepsThem() throws Exception {
-        dataset.publish("Movie", "id", IntStream.range(0, 3000)
+        publishPlain(IntStream.range(0, 3000)
                 .mapToObj(id -> "{\"id\": " + id + ", \"title\": \"Solaris " + id + "\"}").toArray(String[]::new));
-        // The temporary folder may be on tmpfs.
-        Path disk = Files.createTempDirectory(Path.of("/var/tmp"), "hollowcast");
         var told = new CopyOnWriteArrayList<State>();
-        try (Consumer consumer = Consumer.builder(dataset.url()).stateDirectory(disk).packed(true)
+        try (Consumer consumer = Consumer.builder(dataset.url()).stateDirectory(disk()).packed(true)
                 .forceCollections(false).onChange((old, next) -> told.add(next)).start()) {
             until(() -> consumer.status().packing().equals(Optional.of("packed")));
             assertEquals("packed", consumer.status().toMap().get("packing"));
@@ -246,8 +247,6 @@ class PackedTest extends Fixture {
             assertEquals("Stalker", title(consumer.state(), 7));
             assertEquals(1, new Difference(packed, consumer.state(), "Movie").candidates().stream().count());
             assertUnloaded(plain);
-        } finally {
-            run(new ProcessBuilder("rm", "-r", disk.toString()));
         }
     }
 
@@ -256,22 +255,19 @@ class PackedTest extends Fixture {
         IntFunction<String[]> movies = turn -> IntStream.range(0, 20_000)
                 .mapToObj(id -> "{\"id\": " + id + ", \"title\": \"Solaris " + id + ", in the cut of the year " + turn
                         + " with all scenes\"}").toArray(String[]::new);
-        dataset.publish("Movie", "id", movies.apply(1972));
-        Path disk = Files.createTempDirectory(Path.of("/var/tmp"), "hollowcast");
-        try (Consumer consumer = Consumer.builder(dataset.url()).stateDirectory(disk).packed(true)
+        publishPlain(movies.apply(1972));
+        try (Consumer consumer = Consumer.builder(dataset.url()).stateDirectory(disk()).packed(true)
                 .forceCollections(false).start()) {
             until(() -> consumer.status().packing().equals(Optional.of("packed")));
             State first = consumer.state();
             String title = title(first, 7);
-            dataset.publish("Movie", "id", movies.apply(2002));
+            publishPlain(movies.apply(2002));
             consumer.refresh();
             until(() -> consumer.state().table("Movie").parts[0].file() != first.table("Movie").parts[0].file());
             // Its answer comes after the state was taken.
             consumer.refresh();
             assertUnloaded(first);
             assertEquals(title, title(first, 7));
-        } finally {
-            run(new ProcessBuilder("rm", "-r", disk.toString()));
         }
     }
 
@@ -279,25 +275,27 @@ class PackedTest extends Fixture {
 
     @Test
     void packedSnapshotsGivePackedRowsUnlessTheProgramChooses() throws Exception {
-        var warnings = new CopyOnWriteArrayList<String>();
         String url = folder.resolve("teapots").toString();
         Producer.builder(url).stateDirectory(folder.resolve("producer")).key(Teapot.class, "id").packedSnapshots(true)
                 .onWarning(warnings::add).build().runCycle(cycle -> cycle.add(new Teapot(7, "Delft")));
-        contains("upgrade all consumers", warnings);
-        Path disk = Files.createTempDirectory(Path.of("/var/tmp"), "hollowcast");
-        try (Consumer packed = Consumer.builder(url).stateDirectory(disk.resolve("a")).start();
-                Consumer plain = Consumer.builder(url).stateDirectory(disk.resolve("b")).packed(false).start()) {
+        try (Consumer packed = Consumer.builder(url).stateDirectory(disk().resolve("a")).start();
+                Consumer plain = Consumer.builder(url).stateDirectory(disk().resolve("b")).packed(false).start()) {
             assertNotNull(packed.state().table("Teapot").parts[0].packed());
             assertNull(plain.state().table("Teapot").parts[0].packed());
             assertEquals("Delft", packed.state().table("Teapot").get(7).getString("name"));
-        } finally {
-            run(new ProcessBuilder("rm", "-r", disk.toString()));
         }
     }
 
     @Test
-    void plainRowsAreTheDefault() {
-        assertEquals(Optional.empty(), movies().open().status().packing());
+    void plainSnapshotsGivePlainRows() throws Exception {
+        builder().key(Teapot.class, "id").packedSnapshots(false).build()
+                .runCycle(cycle -> cycle.add(new Teapot(7, "Delft")));
+        assertEquals(Optional.empty(), dataset.open().status().packing());
+    }
+
+    private void publishPlain(String... movies) throws Exception {
+        Files.write(folder.resolve("movies.jsonl"), List.of(movies));
+        run("publish", "movies.jsonl", "--type=Movie", "--key=id", "--packed=false");
     }
 
     private static void assertUnloaded(State old) throws IOException {

@@ -53,7 +53,7 @@ final class RandomFields {
     }
 
     TypedTable<Object> of(Table table) {
-        return new TypedTable<>(table, () -> reader);
+        return new TypedTable<>(table, Object.class, () -> reader);
     }
 
     TypedIndex<Object> of(Index index) {
@@ -87,8 +87,9 @@ final class RandomFields {
         for (String name : NAMES) {
             Slot slot = layout.slots.get(random.nextInt(layout.slots.size()));
             Choice field = value(slot.type(), depth + 1);
-            renamed.add(new Slot(renamed, null, List.of(name), field.renamed, slot.offset(), slot.defaultBits(),
-                    slot.defaultMessage(), slot.conditions(), "", slot.label()), null);
+            // The columns of a scan know the field by its number in the stored layout.
+            renamed.add(new Slot(renamed, slot.number(), null, List.of(name), field.renamed, slot.offset(),
+                    slot.defaultBits(), slot.defaultMessage(), slot.conditions(), "", slot.label()), null);
             types.add(random.nextInt(4) == 0 ? JavaType.of(Optional.class, field.declared) : field.declared);
             getters.add(struct -> field.project.apply(((Struct) struct).get(slot, Object.class)));
         }

@@ -43,7 +43,7 @@ class ReadmeIT extends Fixture {
 
     @Test
     void aScanIsFiltered() throws Exception {
-        contains("\nKettle costs 35.0\n",
+        contains("\nKettle costs 35.0\n1 teapot\n",
                 outputOf(codeIn("README.md", "java").get(2), "java -cp \"$JARS.jar\" Shop.java"));
     }
 
