@@ -312,7 +312,7 @@ planted_bugs_apply() {
 scripts_pass_their_linters() {
     local -x MYPYPATH=""
     "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,fuzz,python-tool,readers,rustc-for-tests,setup,small-disk,spark,test-one,version}.sh scripts/dist/*.sh fuzz/instrument.sh \
-        tests/released/*.sh benches/rivals/everyday/*/run.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh benches/rivals/everyday/*/run.sh benches/rivals/java/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.

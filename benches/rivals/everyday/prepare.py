@@ -3,6 +3,7 @@
 Publishes three real datasets below FOLDER, plain and packed, as one snapshot and after 16 deltas.
 All get the same names for the fields key, name, group and number, so that one program reads them.
 A text named note is added as the last field, behind all lists.
+The airports have a further dataset in their folder wide, in which 29 invented numbers precede the real one.
 """
 
 import csv
@@ -20,6 +21,7 @@ ASKED_KEYS = 1 << 17
 DELTAS = 16
 # All deltas together must change less than an eighth of the records, or a consumer would make a new base of them.
 CHANGED_SHARE = 0.005
+INVENTED_NUMBERS = 29
 FORMS = {"plain": "--packed=false", "packed": "--packed"}
 
 
@@ -58,6 +60,17 @@ def browser_feature(record: Record) -> Record:
         "support": support,
         "number": len(support),
     }
+
+
+def widened(records: list[Record]) -> list[Record]:
+    """Returns records whose number is the last of 30."""
+    below = random.Random(1).randrange
+    return [
+        {field: record[field] for field in ("key", "name", "group", "note")}
+        | {f"invented{at:02}": below(1000) for at in range(INVENTED_NUMBERS)}
+        | {"number": record["number"]}
+        for record in records
+    ]
 
 
 def write_records(file: Path, records: Iterable[Record]) -> Path:
@@ -108,6 +121,7 @@ def main() -> None:
     for suffix, deltas in (("", 0), ("-deltas", DELTAS)):
         for name, records in datasets.items():
             prepare(program, Path(folder, name + suffix), records, deltas)
+        prepare(program, Path(folder, "airports" + suffix, "wide"), widened(datasets["airports"]), deltas)
 
 
 if __name__ == "__main__":

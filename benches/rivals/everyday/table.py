@@ -21,6 +21,9 @@ READS = {
     "batch": "3 fields, batches of 32",
     "index": "3 fields by index",
     "scan": "scan",
+    "wide": "scan, last of 30 numbers",
+    "where": "filter on a number",
+    "text": "filter on a text",
 }
 HEADER = """| read | rival | packed, ns | rival, ns | packed ÷ rival | after 16 deltas | plain ÷ rival | after 16 deltas |
 |---|---|--:|--:|--:|--:|--:|--:|"""
@@ -63,15 +66,16 @@ def ratio(rounds: Rounds) -> str:
 
 
 def cells(row: Row) -> list[str]:
-    """Returns the figures of a row. Each cell has one for each dataset."""
-    packed = [row[dataset, "packed"] for dataset in DATASETS]
+    """Returns the figures of a row. Each cell has one for each dataset on which the read is measured."""
+    datasets = [dataset for dataset in DATASETS if (dataset, "packed") in row]
+    packed = [row[dataset, "packed"] for dataset in datasets]
     own_times = [f"{median(rounds.own):.0f}" for rounds in packed]
     if not packed[0].rival:
         return [" / ".join(own_times), *5 * [ABSENT]]
     figures = [own_times, [f"{median(rounds.rival):.0f}" for rounds in packed]]
     for form in FORMS:
         for suffix in ("", "-deltas"):
-            figures.append([ratio(row[dataset + suffix, form]) for dataset in DATASETS])
+            figures.append([ratio(row[dataset + suffix, form]) for dataset in datasets])
     return [" / ".join(cell) for cell in figures]
 
 

@@ -125,20 +125,41 @@ final class HollowMovies extends Harness<HollowMovies.Movie> {
 
     @HollowPrimaryKey(fields = "id")
     static class Movie {
-        int id = INPUT.readInt();
-        int year = INPUT.readUnsignedShort();
-        @HollowInline String title = readText();
-        List<String> genres = readList(INPUT.readUnsignedByte(), Harness::readText);
-        List<Rating> ratings = readList(RATINGS, Rating::new);
+        int id;
+        int year;
+        @HollowInline String title;
+        List<String> genres;
+        List<Rating> ratings;
 
-        Movie() throws Exception { }
+        Movie(int id, int year, String title, List<String> genres, List<Rating> ratings) {
+            this.id = id;
+            this.year = year;
+            this.title = title;
+            this.genres = genres;
+            this.ratings = ratings;
+        }
+
+        /** Reads a movie from the input. */
+        Movie() throws Exception {
+            this(INPUT.readInt(), INPUT.readUnsignedShort(), readText(),
+                readList(INPUT.readUnsignedByte(), Harness::readText), readList(RATINGS, Rating::new));
+        }
     }
 
     static class Rating {
-        int userId = INPUT.readInt();
-        float score = INPUT.readFloat();
-        long timestamp = INPUT.readLong();
+        int userId;
+        float score;
+        long timestamp;
 
-        Rating() throws Exception { }
+        Rating(int userId, float score, long timestamp) {
+            this.userId = userId;
+            this.score = score;
+            this.timestamp = timestamp;
+        }
+
+        /** Reads a rating from the input. */
+        Rating() throws Exception {
+            this(INPUT.readInt(), INPUT.readFloat(), INPUT.readLong());
+        }
     }
 }

@@ -29,7 +29,8 @@ final class HollowcastMovies extends Harness<HollowMovies.Movie> {
     long[] begin(Path folder, List<HollowMovies.Movie> all) throws Exception {
         stopConsumer();
         String url = folder.resolve("dataset").toString();
-        producer = Producer.builder(url).program(program).stateDirectory(folder.resolve("producer")).build();
+        producer = Producer.builder(url).program(program).stateDirectory(folder.resolve("producer"))
+            .packedSnapshots(true).build();
         Time build = time(() -> producer.runCycle(cycle -> all.parallelStream().forEach(cycle::add)));
         consumer = Consumer.builder(url).agent(program, "--state-dir", folder.resolve("reader").toString())
             .hashIndex("by_title", "Movie", "title").start();

@@ -55,10 +55,17 @@ final class Everyday {
             } else if (form.equals("packed") != consumer.status().packing().equals(Optional.of("packed"))) {
                 throw new IllegalStateException("the rows are not " + form + ": " + consumer.status().toMap());
             }
-            String dataset = folder.getFileName().toString();
+            boolean isWide = folder.endsWith("wide");
+            String dataset = (isWide ? folder.getParent() : folder).getFileName().toString();
             var everyday = new Everyday(folder, form, consumer, new HollowItems(snapshot));
-            everyday.addReadsOfThreeFields();
-            everyday.addWholeRead(WHOLE_RECORDS.get(dataset.split("-")[0]));
+            if (isWide) {
+                everyday.addScan("wide");
+            } else {
+                everyday.addReadsOfThreeFields();
+                everyday.addScan("scan");
+                everyday.addFilters();
+                everyday.addWholeRead(WHOLE_RECORDS.get(dataset.split("-")[0]));
+            }
             everyday.timing.measure(dataset + "/" + form);
         }
     }
@@ -71,7 +78,18 @@ final class Everyday {
                 at -> hollow.batch(batch(at)));
         timing.add("index", 1, at -> sum(consumer.state().index("name", Item.Three.class).find(names.get(at))),
                 at -> hollow.withName(names.get(at)));
-        timing.add("scan", (int) table(Item.Three.class).size(), at -> scan(), at -> hollow.scan(limit));
+    }
+
+    private void addScan(String read) {
+        timing.add(read, (int) table(Item.Three.class).size(), at -> scan(), at -> hollow.scan(limit));
+    }
+
+    private void addFilters() {
+        int size = (int) table(Item.Three.class).size();
+        timing.add("where", size, at -> sum(table(Item.Three.class).where("number", limit + 1, null)),
+                at -> hollow.scan(limit));
+        timing.add("text", size, at -> sum(table(Item.Three.class).where("name", names.get(at))),
+                at -> hollow.scanForName(names.get(at)));
     }
 
     private void addWholeRead(Class<? extends Item> type) {

@@ -142,6 +142,18 @@ final class HollowItems {
         return sum;
     }
 
+    /** Compares each name without copying it. */
+    long scanForName(String wanted) {
+        long sum = 0;
+        BitSet rows = items.getPopulatedOrdinals();
+        for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
+            boolean isEqual = name.inner == null ? items.isStringFieldEqual(row, name.at, wanted)
+                    : name.inner.isStringFieldEqual(name.ordinal(row), 0, wanted);
+            sum += isEqual ? three(row) : 0;
+        }
+        return sum;
+    }
+
     private long three(int row) {
         return name.text(row).length() + group.text(row).length() + number.integer(row);
     }
