@@ -33,6 +33,12 @@ impl Session {
         Ok(Self { loader: VersionLoader::open(dataset, &memory(common))?.with_progress(bars()) })
     }
 
+    /// Leaves the rows of packed snapshots packed, for a command that unpacks each record when it reads it.
+    #[must_use]
+    pub(crate) fn keeping_packed_rows(self) -> Self {
+        Self { loader: self.loader.keeping_packed_rows() }
+    }
+
     /// Loads only the type called `name`, or all types for `None`.
     #[must_use]
     pub fn of_type(self, name: Option<&str>) -> Self {

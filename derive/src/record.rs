@@ -49,7 +49,8 @@ pub(crate) fn implement(
     let [unborrowed, inferred] =
         ["static", "_"].map(|lifetime| with_lifetimes(quote!(#ident #arguments), lifetime));
     let read = fields.read(&quote!(Self), &quote!(__plan.fields(__words)));
-    let from_words = generics.lifetimes().next().is_none().then(|| {
+    let owns_fields = generics.lifetimes().next().is_none();
+    let from_words = owns_fields.then(|| {
         quote! {
             const FROM_WORDS: ::core::option::Option<__private::FromWords<Self>> =
                 ::core::option::Option::Some(|__plan, __words| #read);
@@ -71,6 +72,7 @@ pub(crate) fn implement(
                 #late_checks
                 __private::Description { name: #name, fields: || #compound, key: &[#(#key),*], indexes: &[#(#descriptions),*] }
             };
+            const OWNS_FIELDS: bool = #owns_fields;
             fn check_record(__from: __private::Source<'_>) -> __private::Mapped {
                 <#inferred as __record::Readable<'_>>::read(__from).map(::core::mem::drop)
             }

@@ -43,7 +43,6 @@ mod open_files;
 mod options;
 mod origin;
 mod precedence;
-mod recipe_lock;
 mod residence;
 mod seal;
 mod section;

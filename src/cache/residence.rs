@@ -45,11 +45,9 @@ impl IdleFile {
 }
 
 impl StateDirectory {
-    /// Remembers the files that are mapped from now on, for [`StateDirectory::idle_files`]. Fails if their pages cannot leave memory.
-    pub(crate) fn track_files(&self) -> Result<()> {
-        self.expect_disk()?;
+    /// Remembers the files that are mapped from now on, for [`StateDirectory::idle_files`].
+    pub(crate) fn track_files(&self) {
         self.mappings().lock().get_or_insert_default();
-        Ok(())
     }
 
     /// Reverses [`StateDirectory::track_files`].
@@ -57,10 +55,15 @@ impl StateDirectory {
         *self.mappings().lock() = None;
     }
 
-    /// Fails if packed rows are refused here.
+    /// Tells whether the directory is on tmpfs, whose pages cannot leave memory.
+    pub(crate) fn is_in_memory(&self) -> bool {
+        is_in_memory(self.path())
+    }
+
+    /// Fails on tmpfs. Only the read service of release 0.2.2 calls this.
     #[doc(hidden)]
     pub fn expect_disk(&self) -> Result<()> {
-        if is_in_memory(self.path()) {
+        if self.is_in_memory() {
             let path = self.root().display();
             let text = format!(
                 "packed rows need a state directory on a disk, but {path} is in memory (tmpfs), where both forms of the rows would \

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "derive")]
 mod derived;
+mod rows;
 mod settings;
 mod start;
 
@@ -54,8 +55,7 @@ pub struct ConsumerBuilder {
     state_directory: Option<StateDirectoryOptions>,
     state_limit: Option<u64>,
     packed: Option<bool>,
-    /// See [`ConsumerBuilder::unpacks_lookups`].
-    unpacks_lookups: bool,
+    reads: rows::Reads,
     ring: Option<String>,
     host: Option<String>,
     /// Prevail over the environment variables of the process.
@@ -103,7 +103,7 @@ impl ConsumerBuilder {
             state_directory: None,
             state_limit: None,
             packed: None,
-            unpacks_lookups: false,
+            reads: rows::Reads::default(),
             ring: None,
             host: None,
             variables: BTreeMap::new(),
@@ -199,14 +199,18 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Sets whether rows are held packed, in much less memory. Default: the variable `HOLLOWCAST_PACKED`, or else no.
+    /// Sets whether rows are held packed, in much less memory. Most programs need not call this.
     ///
-    /// If the dataset has [packed snapshots](crate::producer::ProducerBuilder::packed_snapshots), the consumer starts
-    /// with their rows. Otherwise it starts with plain rows, and packs them in the background; see [`Consumer::packing`]. Then read with a
-    /// [`TableReader`](crate::state::TableReader) or a [`RowBuffer`](crate::state::RowBuffer). All other methods keep their answers, but those that
-    /// lend a record read its plain row from the disk.
+    /// By default, the variable `HOLLOWCAST_PACKED` decides. Without that variable, the rows of a dataset with
+    /// [packed snapshots](crate::producer::ProducerBuilder::packed_snapshots) stay packed if the program declares at
+    /// least one struct with `record`, and all declared structs own their fields. If such a program borrows a record
+    /// after all, the consumer switches to plain rows. All other programs get plain rows from the start.
     ///
-    /// Plain rows leave memory only if no other process of the host maps them. The start fails on the heap, and with a state directory on tmpfs.
+    /// With `true`, read owned structs, or use a [`TableReader`](crate::state::TableReader) or a
+    /// [`RowBuffer`](crate::state::RowBuffer). All other methods return the same results, but a method that lends a
+    /// record reads its plain row from the disk. If the dataset has plain snapshots, the consumer packs their rows in
+    /// the background; see [`Consumer::packing`]. That needs a state directory on a disk, so such a start fails on
+    /// the heap and on tmpfs.
     #[must_use]
     pub fn packed(mut self, is_packed: bool) -> Self {
         self.packed = Some(is_packed);
@@ -220,7 +224,15 @@ impl ConsumerBuilder {
     #[doc(hidden)]
     #[must_use]
     pub fn unpacks_lookups(mut self) -> Self {
-        self.unpacks_lookups = true;
+        self.reads = rows::Reads::FrontEnd { defers_check: true };
+        self
+    }
+
+    /// As [`ConsumerBuilder::unpacks_lookups`], but the start waits until the fingerprints are checked.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unpacks_checked_lookups(mut self) -> Self {
+        self.reads = rows::Reads::FrontEnd { defers_check: false };
         self
     }
 

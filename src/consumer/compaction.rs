@@ -22,7 +22,7 @@ pub(super) struct Compactor {
     pub(super) thresholds: CompactionThresholds,
     pub(super) loader: VersionLoader,
     pub(super) indexer: Indexer,
-    /// `None` for plain rows.
+    /// `None` for a consumer that has started with plain rows.
     pub(super) packer: Option<Arc<Packer>>,
     pub(super) listeners: Arc<Listeners<dyn RefreshListener>>,
     /// Locked during a compaction, and while rows are packed. If the last compaction failed, it has the bytes of the steps at that time.
@@ -31,6 +31,11 @@ pub(super) struct Compactor {
 }
 
 impl Compactor {
+    /// Returns `None` for plain rows.
+    pub(super) fn packer(&self) -> Option<&Packer> {
+        self.packer.as_deref().filter(|packer| !packer.is_retired())
+    }
+
     fn thresholds_for(&self, state: &State) -> CompactionThresholds {
         self.thresholds.on_disk(state, self.loader.segments())
     }
@@ -155,7 +160,7 @@ impl Shared {
         let state = self.state.load_full();
         let compaction = loader.compact(Arc::clone(&state), due).await?;
         // Packing comes first, so that the indexes are built without the plain rows.
-        if let Some(packer) = compactor.packer.as_ref().filter(|_| compaction.types().next().is_some())
+        if let Some(packer) = compactor.packer().filter(|_| compaction.types().next().is_some())
             && let Some(compacted) = compaction.finish(&state)
         {
             packer.prepare_compacted(Arc::new(compacted), &state).await;

@@ -7,19 +7,17 @@ mod mirror;
 mod oversized;
 mod pace;
 mod packed;
-mod plain_rows;
 mod room;
 mod transfer;
 mod warm;
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use arc_swap::ArcSwapOption;
 use futures::FutureExt;
 use futures::future::{self, BoxFuture};
 
-use super::Shared;
 use super::error::ConsumerError;
 use super::handles::Handles;
 use super::kept::KeptStates;
@@ -36,7 +34,7 @@ use crate::listeners::Listeners;
 use crate::loader::{Chain, Cutoff, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
 use crate::log::{Hold, LogEntry, Signed, Tail, TailObject};
-use crate::state::{Indexer, PlainReadWarning, State};
+use crate::state::{Indexer, PlainReads, State};
 use crate::unfilled::FieldWatch;
 pub(super) use admission::Test;
 use history::History;
@@ -78,15 +76,13 @@ pub(super) struct Follower {
     mirror: Mirror,
     handles: Arc<Handles>,
     field_watch: Arc<FieldWatch>,
-    plain_read_warning: Option<Arc<PlainReadWarning>>,
+    plain_reads: Option<Arc<PlainReads>>,
     keys: KnownKeys,
     tests: Vec<Test>,
     remote: Option<Arc<dyn Remote>>,
     /// The versions that this program cannot use, the latest first.
     refusals: Vec<(ManifestReference, ConsumerError)>,
     oversized: OversizedVersions,
-    /// Where readers find the current state. It is empty until there is a first one.
-    shared: Weak<Shared>,
 }
 
 /// Settings and state of a new follower.
@@ -104,7 +100,7 @@ pub(super) struct FollowerOptions {
     pub(super) reaper: Arc<Reaper<State>>,
     pub(super) handles: Arc<Handles>,
     pub(super) field_watch: Arc<FieldWatch>,
-    pub(super) plain_read_warning: Option<Arc<PlainReadWarning>>,
+    pub(super) plain_reads: Option<Arc<PlainReads>>,
     pub(super) keys: KnownKeys,
 }
 
@@ -124,7 +120,7 @@ impl Follower {
             reaper,
             handles,
             field_watch,
-            plain_read_warning,
+            plain_reads,
             keys,
         } = options;
         let mut tail = Tail::new(loader.dataset().clone());
@@ -154,19 +150,13 @@ impl Follower {
             mirror: Mirror::default(),
             handles,
             field_watch,
-            plain_read_warning,
+            plain_reads,
             keys,
             tests,
             remote,
             refusals: Vec::new(),
             oversized: OversizedVersions::default(),
-            shared: Weak::new(),
         }
-    }
-
-    /// Lets the follower replace the state that readers see in the middle of a refresh.
-    pub(super) fn owned_by(self, shared: &Weak<Shared>) -> Self {
-        Self { shared: Weak::clone(shared), ..self }
     }
 
     /// The current state.

@@ -33,6 +33,7 @@ mod listener;
 mod meter;
 mod old_names;
 mod packing;
+mod plain_switch;
 mod purge;
 mod reaper;
 mod remote;

@@ -2,8 +2,10 @@
 //!
 //! The first state is served plain and packed in the background. Later bases are packed before they are shown. If packing fails, plain rows serve.
 //!
-//! A first state from a packed snapshot is served packed, and checked in the background. Its tables are unpacked
-//! only if the program keeps searching them.
+//! A first state from a packed snapshot is served packed, and checked in the background.
+//!
+//! On the heap and on tmpfs, plain rows cannot leave memory, so packing them would only add a second form. There, a
+//! consumer serves the packed rows of snapshots and compactions, and leaves plain shards as they are.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,7 +22,7 @@ use super::{Consumer, RefreshListener, Shared};
 use crate::cache::{SegmentStore, StateDirectory};
 use crate::error::{Error, ErrorKind, Result};
 use crate::loader::{COMPACTION_RETRY, catch_panic};
-use crate::state::State;
+use crate::state::{PlainReads, RowWatchers, State};
 use crate::workers;
 
 /// Plain rows leave memory again when nothing has scanned them for this time.
@@ -42,7 +44,7 @@ impl Consumer {
     /// Tells whether the rows are packed yet. `None` for a consumer of plain rows.
     #[must_use]
     pub fn packing(&self) -> Option<Packing> {
-        let packer = self.shared.compactor.packer.as_ref()?;
+        let packer = self.shared.compactor.packer()?;
         let is_finished = packer.is_finished.load(Ordering::Acquire) && self.read().is_packed();
         Some(if is_finished { Packing::Finished } else { Packing::Running })
     }
@@ -58,15 +60,15 @@ impl Consumer {
 /// Packs the states of one consumer.
 pub(super) struct Packer {
     segments: SegmentStore,
-    directory: StateDirectory,
+    /// The state directory if it is on a disk, and otherwise the reason why plain shards are not packed.
+    disk: Result<StateDirectory, String>,
     /// Whether the program has a packed state, and its plain rows were released.
     is_finished: AtomicBool,
     /// Notified when a state needs other files than the one before.
     has_work: Notify,
-    /// Notified when a search would like plain rows.
-    is_searched: Arc<Notify>,
-    /// Notified when a state turns out to have wrong rows.
-    is_damaged: Arc<Notify>,
+    watchers: RowWatchers,
+    /// Whether the consumer has switched to plain rows.
+    is_retired: AtomicBool,
 }
 
 /// The reason for taking idle files out of memory.
@@ -81,21 +83,45 @@ pub(super) enum Release {
 }
 
 impl Packer {
-    /// Fails unless `segments` are files on a disk.
-    pub(super) fn new(segments: &SegmentStore) -> Result<Arc<Self>> {
-        let on_heap = "packed rows need a state directory, but this consumer keeps its records on the heap, where both forms of the rows \
-                       would stay; use a state directory on a disk, or do without packed rows";
-        let directory = segments.state_directory().ok_or_else(|| Error::new(ErrorKind::Invalid, on_heap))?;
-        directory.track_files()?;
-        let (segments, directory) = (segments.clone(), directory.clone());
-        Ok(Arc::new(Self {
-            segments,
-            directory,
+    /// Creates the packer of a consumer, whose reads may be watched by `plain_reads`.
+    pub(super) fn new(segments: &SegmentStore, plain_reads: Option<&Arc<PlainReads>>) -> Arc<Self> {
+        let disk = match segments.state_directory() {
+            None => Err("this consumer keeps its records on the heap".to_owned()),
+            Some(directory) if directory.is_in_memory() => {
+                Err(format!("the state directory {} is in memory (tmpfs)", directory.root().display()))
+            }
+            Some(directory) => Ok(directory.clone()),
+        };
+        disk.iter().for_each(StateDirectory::track_files);
+        let plain_reads = plain_reads.filter(|reads| reads.switches()).cloned();
+        Arc::new(Self {
+            segments: segments.clone(),
+            disk,
             is_finished: AtomicBool::new(false),
             has_work: Notify::new(),
-            is_searched: Arc::default(),
-            is_damaged: Arc::default(),
-        }))
+            watchers: RowWatchers { repairer: Arc::default(), plain_reads },
+            is_retired: AtomicBool::new(false),
+        })
+    }
+
+    /// Returns the reason why the rows of a plain snapshot cannot be packed here, if there is a reason.
+    pub(super) fn obstacle(&self) -> Option<Error> {
+        let text = format!(
+            "packed rows were asked for, but the dataset has plain snapshots and {}, where both forms of the rows \
+             would stay in memory; publish the dataset with packed snapshots, use a state directory on a disk, or do \
+             without packed rows",
+            self.disk.as_ref().err()?
+        );
+        Some(Error::new(ErrorKind::Invalid, text))
+    }
+
+    pub(super) fn is_retired(&self) -> bool {
+        self.is_retired.load(Ordering::Acquire)
+    }
+
+    /// Notes that the consumer has switched to plain rows for good.
+    pub(super) fn retire(&self) {
+        self.is_retired.store(true, Ordering::Release);
     }
 
     /// Notes the state with which the consumer starts.
@@ -105,11 +131,13 @@ impl Packer {
 
     /// Prepares `new` for taking the place of `current`. It waits for packing only if the program has packed rows already.
     pub(super) async fn prepare(&self, new: &Arc<State>, current: Option<&State>) {
-        new.report_searches_to(&self.is_searched, current);
         if current.is_some_and(|current| new.extends(current)) {
             return;
         }
-        new.report_damage_to(&self.is_damaged);
+        new.report_to(&self.watchers);
+        if self.disk.is_err() {
+            new.skip_packing();
+        }
         let (state, segments, packs) =
             (Arc::clone(new), self.segments.clone(), current.is_some_and(State::is_packed));
         let stop = CancellationToken::new();
@@ -127,7 +155,10 @@ impl Packer {
 
     /// Packs `state`, the result of compacting `current`.
     pub(super) async fn prepare_compacted(&self, state: Arc<State>, current: &State) {
-        state.report_damage_to(&self.is_damaged);
+        state.report_to(&self.watchers);
+        if self.disk.is_err() {
+            return state.skip_packing();
+        }
         if let Err(error) = self.pack(Arc::clone(&state)).await {
             // The switch frees the space of the old base.
             tracing::info!(%error, "the new base is packed later");
@@ -152,44 +183,35 @@ impl Packer {
 impl Shared {
     /// Gives the rows the forms that the program needs.
     pub(super) async fn keep_packed(&self) {
-        if let Some(packer) = &self.compactor.packer {
-            futures::future::join3(
-                self.pack_and_release(packer),
-                self.unpack_for_searches(packer),
-                self.repair_damage(packer),
-            )
-            .await;
+        let Some(packer) = self.compactor.packer() else { return };
+        let keep_form = async {
+            let Some(plain_reads) = &packer.watchers.plain_reads else {
+                return self.pack_and_release(packer).boxed().await;
+            };
+            tokio::select! {
+                biased;
+                () = plain_reads.switch_is_due() => {}
+                () = self.pack_and_release(packer).boxed() => {}
+            }
+            self.switch_to_plain_rows(packer).await;
+        };
+        tokio::select! {
+            biased;
+            () = keep_form.boxed() => {}
+            () = self.repair_damage(packer) => {}
         }
     }
 
     /// Loads the version anew as soon as its rows are known to be wrong.
     async fn repair_damage(&self, packer: &Packer) {
         loop {
-            packer.is_damaged.notified().await;
+            packer.watchers.repairer.notified().await;
             // A running refresh may be about to show the damaged state, or to replace it.
             drop(self.follower.lock().await);
             if self.state.load().has_wrong_rows() {
                 // If this fails too, the ordinary refreshes go on trying.
                 then_yield(self.try_refresh(None)).boxed().await;
                 self.environment.clock.sleep(REPAIR_INTERVAL).await;
-            }
-        }
-    }
-
-    /// Unpacks the tables that the program keeps searching.
-    async fn unpack_for_searches(&self, packer: &Packer) {
-        let stop = CancellationToken::new();
-        let _stop_when_dropped = stop.clone().drop_guard();
-        loop {
-            packer.is_searched.notified().await;
-            let turn = self.compactor.turn.lock().await;
-            let (state, directory, stop) = (self.state.load_full(), packer.directory.clone(), stop.clone());
-            let unpack = move || state.unpack_searched(&directory, || stop.is_cancelled());
-            let unpacked = catch_panic(workers::run_in_background(unpack)).await;
-            drop(turn);
-            if let Err(error) = unpacked {
-                tracing::warn!(%error, "cannot write plain rows; searches keep reading packed ones, which is slower");
-                self.environment.clock.sleep(COMPACTION_RETRY).await;
             }
         }
     }
@@ -252,7 +274,7 @@ impl Shared {
                 );
                 error
             };
-            self.compactor.packer.iter().for_each(|packer| packer.is_damaged.notify_one());
+            self.compactor.packer.iter().for_each(|packer| packer.watchers.repairer.notify_one());
             Err(error)
         }
         .boxed()
@@ -288,11 +310,12 @@ impl Shared {
     ///
     /// The caller has the turn of the compactor, so no file belongs to a state that is yet to be shown.
     pub(super) async fn release_idle_files(&self, reason: Release) {
-        let Some(packer) = &self.compactor.packer else { return };
+        let Some(packer) = self.compactor.packer() else { return };
+        let Ok(directory) = &packer.disk else { return };
         let follower = self.follower.lock().await;
         let state = self.state.load_full();
-        let scanned = state.plain_rows_in_use(reason == Release::Interval);
-        let idle = packer.directory.idle_files(state.needed_segments().chain(scanned));
+        let scanned = if reason == Release::Interval { state.take_scanned_rows() } else { Vec::new() };
+        let idle = directory.idle_files(state.needed_segments().chain(scanned));
         drop(follower);
         if !state.is_packed() {
             packer.is_finished.store(false, Ordering::Release);

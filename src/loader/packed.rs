@@ -6,12 +6,12 @@ use super::blob::{Blob, BlobError};
 use super::fetch::RoomOfSection;
 use super::partial::is_wide;
 use super::{LoadError, Loaded, VersionLoader};
-use crate::cache::{CacheError, PendingSeal, SectionName, SegmentStore};
+use crate::cache::{PendingSeal, SectionName, SegmentStore};
 use crate::error::{Error, Result};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::packed::PackedRows;
 use crate::format::{Manifest, SectionEntry};
-use crate::state::{OpenError, PublishedRows, Section};
+use crate::state::{OpenError, PublishedRows, Section, State, UnpackError, unpack_all};
 use crate::workers;
 
 /// The form of the rows that lookups read.
@@ -41,7 +41,7 @@ pub(super) enum NeededForms {
 
 impl NeededForms {
     fn section_of(self, rows: PublishedRows) -> Arc<Section> {
-        if self == Self::Plain { rows.into_plain() } else { rows.into_packed() }
+        if self == Self::Plain { rows.to_plain() } else { rows.into_packed() }
     }
 }
 
@@ -57,6 +57,19 @@ impl VersionLoader {
     /// Sets the form of rows. By default they are plain.
     pub(crate) fn with_row_form(self, row_form: RowForm) -> Self {
         Self { row_form, ..self }
+    }
+
+    /// Leaves the rows of packed snapshots packed, for a program that reads them through a buffer.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn keeping_packed_rows(self) -> Self {
+        self.with_row_form(RowForm::AsPublished).unpacking_lookups(true)
+    }
+
+    /// Returns `state` with only plain rows and without indexes. It unpacks the shards that lack plain rows.
+    pub(crate) async fn unpack(&self, state: Arc<State>) -> Result<Arc<State>> {
+        let segments = self.segments.clone();
+        workers::run(move || state.with_plain_rows(&segments).map(Arc::new)).await
     }
 
     pub(crate) fn row_form(&self) -> RowForm {
@@ -76,12 +89,7 @@ impl VersionLoader {
 
     /// Older releases may share the state directory of a dataset without packed snapshots, and need plain bases.
     pub(super) fn compacts_without_plain_rows(&self, has_packed_snapshots: bool) -> bool {
-        has_packed_snapshots && self.plain_rows_are_optional()
-    }
-
-    /// Tells whether the program needs only the packed form of the shards that were published packed.
-    pub(crate) fn plain_rows_are_optional(&self) -> bool {
-        self.needed_forms(true) == NeededForms::Packed
+        has_packed_snapshots && self.needed_forms(true) == NeededForms::Packed
     }
 
     pub(super) fn room_of_section(&self) -> RoomOfSection {
@@ -102,7 +110,12 @@ impl VersionLoader {
     /// Tells whether a state with these `forms` is returned before its fingerprints are known.
     pub(super) fn defers_check_of(&self, forms: NeededForms) -> bool {
         // Only the manifest has the fingerprints of a part, and they are those after the deltas.
-        forms == NeededForms::Packed && self.defers_checks && self.filter.part().is_none()
+        let is_whole = self.filter.part().is_none();
+        // The progress of a deferred check is noted in the state directory.
+        forms == NeededForms::Packed
+            && self.defers_checks
+            && is_whole
+            && self.segments.state_directory().is_some()
     }
 
     /// Keeps the snapshot `object`, which has failed its deferred check, out of the next routes. Returns the error.
@@ -172,17 +185,6 @@ impl VersionLoader {
     }
 }
 
-/// The reason why packed rows cannot be used.
-#[derive(Debug, thiserror::Error)]
-enum UnpackError {
-    /// An error of this host.
-    #[error(transparent)]
-    Cache(#[from] CacheError),
-    /// An error of the snapshot.
-    #[error(transparent)]
-    Rows(#[from] SectionError),
-}
-
 impl Blob {
     /// Replaces the fetched sections of packed rows by ones that a base can be opened from.
     fn open_packed_rows(
@@ -197,27 +199,14 @@ impl Blob {
                 shards.push((*entry, PublishedRows::open(Arc::clone(section), Some(length), segments)?));
             }
         }
-        let mut missing = Vec::new();
-        for (entry, rows) in &shards {
-            let needs_plain = forms != NeededForms::Packed || is_wide(entry.id, &self.filter);
-            if needs_plain && !rows.reuse_plain()? {
-                missing.push(rows);
-            }
-        }
-        let sizes = missing.iter().map(|rows| rows.expected_bytes());
-        if let Some(directory) = segments.state_directory() {
-            directory.expect_free(sizes.clone().sum())?;
-        }
-        if let Some(largest) = sizes.max() {
-            let threads = workers::threads_for(2 * largest);
-            workers::map_few_at_once(&missing, threads, |rows| Ok::<_, UnpackError>(rows.unpack()??))?;
-        }
+        let needs_plain = |id| forms != NeededForms::Packed || is_wide(id, &self.filter);
+        unpack_all(shards.iter().filter(|(entry, _)| needs_plain(entry.id)).map(|(_, rows)| rows), segments)?;
         for (entry, mut rows) in shards {
             rows.defers_check = defers;
             // The rows of other parts are not verified, and the narrowed shard replaces both forms.
             let is_whole = !is_wide(entry.id, &self.filter);
             self.fetched.seals.extend(rows.seal().filter(|_| is_whole));
-            let section = if is_whole { forms.section_of(rows) } else { rows.into_plain() };
+            let section = if is_whole { forms.section_of(rows) } else { rows.to_plain() };
             self.fetched.sections.insert(entry.id, section);
         }
         Ok(())

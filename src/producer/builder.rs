@@ -32,6 +32,7 @@ pub struct ProducerBuilder {
     writer: String,
     /// Why the stored rules are skipped.
     skips_rules: Option<String>,
+    compares_all_records: bool,
     progress: Arc<dyn Progress>,
     settings: Settings,
 }
@@ -119,6 +120,7 @@ impl ProducerBuilder {
             transfer: None,
             writer: user_and_host(),
             skips_rules: None,
+            compares_all_records: false,
             progress: Arc::new(()),
             settings,
         }
@@ -330,6 +332,16 @@ impl ProducerBuilder {
         self.stand_by()?.start().await
     }
 
+    /// Says whether the cycles compare all records with the newest version, which is faster with plain rows.
+    ///
+    /// Otherwise packed rows stay packed until the first full cycle.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn compares_all_records(mut self, compares_all: bool) -> Self {
+        self.compares_all_records = compares_all;
+        self
+    }
+
     /// Creates a producer that can [look at the newest version](Standby::newest) before it starts, or [wait](Standby::take_over) until no other
     /// producer is live.
     ///
@@ -350,6 +362,7 @@ impl ProducerBuilder {
         let loader = VersionLoader::new(&dataset, segments)
             .with_chosen_transfer(self.transfer)
             .with_progress(self.progress);
+        let loader = if self.compares_all_records { loader } else { loader.keeping_packed_rows() };
         let mut log = Log::new(dataset, self.writer);
         if let Some(why) = &self.skips_rules {
             log = log.with_note("rules skipped", why);

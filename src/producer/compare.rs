@@ -210,7 +210,7 @@ impl PartitionChange {
             Statement::Put(message) => {
                 let old = find(parent, hash, message, key)?;
                 if let Some((position, row)) = old {
-                    if row_equals(row.reader(), message) {
+                    if row.with_whole(|old| row_equals(old, message)) {
                         self.unchanged.push((entry.position, Totals::of(parent, entry.statement)?));
                         return Ok(());
                     }

@@ -14,6 +14,7 @@ use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
 use crate::error::Result;
 use crate::format::{FinishedBlob, Tags, ensure_storable};
+use crate::loader::RowForm;
 use crate::log::{LogError, Refusal, Staging};
 use crate::progress::{Stage, Unit};
 use crate::workers;
@@ -152,6 +153,9 @@ impl Producer {
     ) -> Result<CycleOutcome> {
         ensure_storable("the message", &options.message)?;
         self.refresh().await?;
+        if kind == CycleKind::Full {
+            self.use_plain_rows().await?;
+        }
         let baseline = self.newest.baseline(kind, &self.settings.schema, &options)?;
         let writer = populate(self.begin_populate(kind, baseline))?;
         self.complete(options, writer, None).await
@@ -165,7 +169,22 @@ impl Producer {
         self.take_background_snapshot().await;
         self.purge_if_due().await;
         self.compact_if_files_are_short().await;
-        if self.is_stale { self.restore().await } else { Ok(()) }
+        if self.is_stale || self.newest.state.has_wrong_rows() { self.restore().await } else { Ok(()) }
+    }
+
+    /// Unpacks the newest version and all later versions, because full cycles read every row.
+    fn use_plain_rows(&mut self) -> BoxFuture<'_, Result<()>> {
+        async move {
+            self.loader = self.loader.clone().with_row_form(RowForm::Plain);
+            if self.newest.state.packed_types().is_empty() {
+                return Ok(());
+            }
+            match self.loader.unpack(Arc::clone(&self.newest.state)).await {
+                Err(_) if self.newest.state.has_wrong_rows() => self.restore().await,
+                unpacked => unpacked.map(|state| self.newest.state = state),
+            }
+        }
+        .boxed()
     }
 
     /// Creates the writer for the records of a cycle.

@@ -148,7 +148,7 @@ fn copy(old: &State, writer: CycleWriter) -> Result<CycleWriter> {
         let index = writer.type_index(table.name())?;
         let put = |words: &mut Vec<u64>, row: Row<'_>| {
             words.clear();
-            gather(row.reader(), words)?;
+            row.with_whole(|record| gather(record, words))?;
             writer.put_words(index, words)
         };
         table.par_rows().try_for_each_init(Vec::new, put)?;

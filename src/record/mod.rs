@@ -164,6 +164,10 @@ pub trait Record: Value {
     #[doc(hidden)]
     const DESCRIPTION: Description;
 
+    /// Whether the struct borrows nothing from a state, so that it can be read from a packed row.
+    #[doc(hidden)]
+    const OWNS_FIELDS: bool = false;
+
     /// Reads a record and drops it.
     #[doc(hidden)]
     fn check_record(from: Source<'_>) -> Mapped;

@@ -78,7 +78,7 @@ impl State {
         self.report_if_borrowing::<T>();
         let table = &*self.tables[binding.table];
         if T::FROM_WORDS.is_none() {
-            table.searches.note_scan();
+            table.note_scan();
         }
         let columns = filter.for_column().map(|(field, test)| (FieldColumns::new(table, field), test));
         let parts = table.scan_parts().take(if filter.can_match() { usize::MAX } else { 0 });

@@ -3,7 +3,7 @@
 use rayon::prelude::*;
 
 use super::natural_key::{KeyValue, KeyValues, NaturalKey, natural_key_bytes};
-use super::plain_reads::{PlainRead, PlainReadWarning};
+use super::plain_reads::{PlainRead, PlainReads};
 use super::row::batches;
 use super::typed::{table_index, whole_table_index};
 use super::{Row, State, Table, TableMismatch};
@@ -29,7 +29,7 @@ pub struct DynamicTable<'s> {
     schema: &'s Schema,
     record_type: &'s RecordType,
     table: &'s Table,
-    warning: Option<&'s PlainReadWarning>,
+    plain_reads: Option<&'s PlainReads>,
 }
 
 impl State {
@@ -50,7 +50,7 @@ impl State {
             schema: &self.schema,
             record_type: self.schema.record_type(index),
             table,
-            warning: self.plain_read_warning(),
+            plain_reads: self.plain_reads(),
         })
     }
 }
@@ -153,8 +153,8 @@ impl<'s> DynamicTable<'s> {
     #[inline]
     #[must_use]
     pub fn record(self, row: Row<'s>) -> DynamicStruct<'s> {
-        if let Some(warning) = self.warning {
-            warning.report(self.table, PlainRead::DynamicTable);
+        if let Some(plain_reads) = self.plain_reads {
+            plain_reads.report(self.table, PlainRead::DynamicTable);
         }
         self.with_words(row.reader())
     }
@@ -169,11 +169,21 @@ impl<'s> DynamicTable<'s> {
     /// # Errors
     /// `Invalid` if the type has no key.
     pub fn key(self, row: Row<'s>) -> Result<KeyValues<'s>> {
+        self.key_in(row.reader())
+    }
+
+    /// Passes the result of [`DynamicTable::key`] to `read`, without reading the plain row.
+    #[doc(hidden)]
+    pub fn with_key<R>(self, row: Row<'s>, read: impl FnOnce(KeyValues<'_>) -> R) -> Result<R> {
+        row.with_key(|record| self.key_in(record).map(read))
+    }
+
+    fn key_in(self, record: StructReader<'s>) -> Result<KeyValues<'s>> {
         let RecordType { name, structure, key, .. } = self.record_type;
         if key.is_empty() {
             return Err(TableMismatch::Keyless { type_name: name.clone() }.into());
         }
-        let record = self.with_words(row.reader().undamaged()?);
+        let record = self.with_words(record.undamaged()?);
         let values = key.iter().map(|path| {
             let null =
                 || KeyError::Null { type_name: name.clone(), field: self.schema.path_name(*structure, path) };

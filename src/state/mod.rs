@@ -89,10 +89,10 @@ pub(crate) use natural_key::natural_key_bytes;
 pub use natural_key::{KeyValue, KeyValues, NaturalKey};
 pub use open::OpenError;
 pub(crate) use open::{ShardedSections, TypeSections};
-pub(crate) use packed::PublishedRows;
+pub(crate) use packed::{PublishedRows, RowWatchers, UnpackError, unpack_all};
 pub use packed::{RowBuffer, TableReader};
 pub use partial::{ForeignKey, PartTable};
-pub(crate) use plain_reads::PlainReadWarning;
+pub(crate) use plain_reads::PlainReads;
 pub use reference::Reference;
 pub use row::{Row, RowError};
 #[doc(hidden)]
@@ -142,7 +142,7 @@ pub struct State {
     /// Learns of the fields that the program names. Shared by the states that come from this one.
     name_listener: Arc<OnceLock<Weak<dyn NameListener>>>,
     /// Shared in the same way.
-    plain_read_warning: Arc<OnceLock<Arc<PlainReadWarning>>>,
+    plain_reads: Arc<OnceLock<Arc<PlainReads>>>,
     filter: TypeFilter,
     tables: Vec<Arc<Table>>,
     /// Empty until an [`Indexer`] adds them, and again after each change of the tables.
@@ -175,7 +175,7 @@ impl State {
             tags,
             unfilled: None,
             name_listener: Arc::default(),
-            plain_read_warning: Arc::default(),
+            plain_reads: Arc::default(),
             filter,
             tables,
             indexes: Arc::default(),

@@ -80,7 +80,7 @@ impl State {
             tags,
             unfilled: None,
             name_listener: Arc::default(),
-            plain_read_warning: Arc::default(),
+            plain_reads: Arc::default(),
             filter,
             tables,
             indexes: Arc::default(),

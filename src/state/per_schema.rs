@@ -30,7 +30,7 @@ impl<V: Clone> PerSchema<V> {
     pub(super) fn new(state: &State, value: V) -> Self {
         let latest = Known { schema: Arc::clone(state.schema()), value: Some(value.clone()) };
         let unreported_schema =
-            if state.plain_read_warning().is_some() { 0 } else { Arc::as_ptr(state.schema()).addr() };
+            if state.plain_reads().is_some() { 0 } else { Arc::as_ptr(state.schema()).addr() };
         Self {
             first: (Arc::clone(state.schema()), value),
             unreported_schema,

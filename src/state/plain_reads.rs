@@ -1,18 +1,26 @@
-//! Tells a Rust program once that it has asked for packed rows, but makes a call that reads the plain ones.
+//! Notices the first call of a Rust program that borrows a record, although its consumer has packed rows.
 //!
-//! The public calls that lend a record report here. `Row::reader` does not, because the library itself uses it.
+//! A program that has asked for packed rows gets a warning. A program that has them only because its declared records
+//! own their fields is switched to plain rows.
+//!
+//! The public calls that lend a record report here. `Row::reader` cannot afford a check, so it reports only when it has
+//! to unpack a shard.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
+use tokio::sync::Notify;
+
 use super::{State, Table};
 
-/// The warning of one consumer.
+/// Watches the reads of one consumer.
 #[derive(Debug)]
-pub(crate) struct PlainReadWarning {
+pub(crate) struct PlainReads {
     dataset: String,
-    is_logged: AtomicBool,
+    /// Wakes the task that switches to plain rows. `None` if the program has asked for packed rows.
+    switch: Option<Notify>,
+    has_happened: AtomicBool,
 }
 
 /// A kind of call that reads plain rows.
@@ -26,18 +34,36 @@ pub(super) enum PlainRead {
     ReferenceScan,
 }
 
-impl PlainReadWarning {
-    pub(crate) fn new(dataset: &str) -> Arc<Self> {
-        Arc::new(Self { dataset: dataset.to_owned(), is_logged: AtomicBool::new(false) })
+impl PlainReads {
+    /// Watches a program that has asked for packed rows.
+    pub(crate) fn warning(dataset: &str) -> Arc<Self> {
+        Arc::new(Self { dataset: dataset.to_owned(), switch: None, has_happened: AtomicBool::new(false) })
     }
 
-    /// Logs the warning, unless that was done or `table` has only plain rows.
+    /// Watches a program that has not chosen a form of rows.
+    pub(crate) fn switching(dataset: &str) -> Arc<Self> {
+        let switch = Some(Notify::new());
+        Arc::new(Self { dataset: dataset.to_owned(), switch, has_happened: AtomicBool::new(false) })
+    }
+
+    /// Tells whether a borrowed record switches the consumer to plain rows.
+    pub(crate) fn switches(&self) -> bool {
+        self.switch.is_some()
+    }
+
+    /// Waits until the consumer should switch to plain rows.
+    pub(crate) async fn switch_is_due(&self) {
+        match &self.switch {
+            Some(_) if self.has_happened.load(Relaxed) => {}
+            Some(switch) => switch.notified().await,
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Reacts to the first read of a plain row of `table`.
     #[cold]
     pub(super) fn report(&self, table: &Table, read: PlainRead) {
-        if self.is_logged.load(Relaxed)
-            || table.packed_shards().next().is_none()
-            || self.is_logged.swap(true, Relaxed)
-        {
+        if self.has_happened.load(Relaxed) {
             return;
         }
         let (call, remedy) = match read {
@@ -49,34 +75,55 @@ impl PlainReadWarning {
             PlainRead::DynamicTable => ("a `DynamicTable`", "read records through a `RowBuffer`"),
             PlainRead::ReferenceScan => ("`referring`", "declare an index on the referencing field"),
         };
-        tracing::warn!(
-            "{}: this program has asked for packed rows, but {call} reads the plain rows of type {}, which takes \
-             more memory and may wait for the disk; {remedy}, or turn packed rows off",
-            self.dataset,
-            table.name()
-        );
+        if self.switches() {
+            self.switch_because_of(call, remedy);
+        } else if table.packed_shards().next().is_some() && !self.has_happened.swap(true, Relaxed) {
+            tracing::warn!(
+                "{}: this program has asked for packed rows, but {call} reads the plain rows of type {}, which takes \
+                 more memory and may wait for the disk; {remedy}, or turn packed rows off",
+                self.dataset,
+                table.name()
+            );
+        }
+    }
+
+    /// Reacts to a call that has to unpack a shard.
+    pub(super) fn report_borrowed_row(&self) {
+        self.switch_because_of("a `Row`", "read rows through a `RowBuffer`");
+    }
+
+    fn switch_because_of(&self, call: &str, remedy: &str) {
+        if let Some(switch) = &self.switch
+            && !self.has_happened.swap(true, Relaxed)
+        {
+            tracing::info!(
+                "{}: switching to plain rows, which take more memory, because {call} borrows a record; to keep the \
+                 rows packed, {remedy}; to start with plain rows, call `packed(false)` on the builder",
+                self.dataset
+            );
+            switch.notify_one();
+        }
     }
 }
 
 impl State {
-    pub(crate) fn set_plain_read_warning(&self, warning: &Arc<PlainReadWarning>) {
-        self.plain_read_warning.get_or_init(|| Arc::clone(warning));
+    pub(crate) fn set_plain_reads(&self, plain_reads: &Arc<PlainReads>) {
+        self.plain_reads.get_or_init(|| Arc::clone(plain_reads));
     }
 
-    /// Returns `None` unless the state belongs to a Rust program that has asked for packed rows.
+    /// Returns `None` unless the state belongs to a Rust program that has packed rows, and has borrowed no record yet.
     #[inline]
-    pub(super) fn plain_read_warning(&self) -> Option<&PlainReadWarning> {
-        self.plain_read_warning.get().map(|warning| &**warning)
+    pub(super) fn plain_reads(&self) -> Option<&PlainReads> {
+        self.plain_reads.get().map(|reads| &**reads).filter(|reads| !reads.has_happened.load(Relaxed))
     }
 
     /// Notes that a call of the program reads the plain rows of a type.
     #[inline]
     pub(super) fn report_plain_read(&self, type_name: &str, read: PlainRead) {
-        if let Some(warning) = self.plain_read_warning()
-            && !warning.is_logged.load(Relaxed)
+        if let Some(plain_reads) = self.plain_reads()
             && let Some(table) = self.held(type_name)
         {
-            warning.report(table, read);
+            plain_reads.report(table, read);
         }
     }
 }

@@ -102,6 +102,16 @@ impl Records {
         self.section_if_present().map_or_else(expected, |section| section.name().length)
     }
 
+    /// Passes the plain rows to `read`. If the shard lacks them, they exist only during the call.
+    pub(crate) fn with_plain<R>(&self, read: impl FnOnce(&Self) -> R) -> R {
+        match self.published.as_ref().filter(|published| published.plain_if_present().is_none()) {
+            Some(published) => read(
+                &Self::of_shard(published.temporary_plain()).expect("this process has written the section").0,
+            ),
+            None => read(self),
+        }
+    }
+
     /// Tells whether the fingerprint is checked only after the base was opened.
     pub(super) fn defers_check(&self) -> bool {
         self.published.as_ref().is_some_and(|published| published.defers_check)

@@ -1,6 +1,8 @@
 //! The records of one type in a state.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 
 use either::Either;
 use rayon::prelude::*;
@@ -8,7 +10,6 @@ use rayon::prelude::*;
 use super::base::{Base, Shard, Slot};
 use super::number::NumberKeys;
 use super::overlay::Overlay;
-use super::packed::Searches;
 use super::row::Row;
 use super::section::Section;
 use crate::cache::SectionName;
@@ -43,7 +44,8 @@ pub struct Table {
     pub(crate) fingerprint: Fingerprint,
     /// `None` for a whole type. The shards of other parts are empty, and the sections of a step divide the part.
     pub(crate) part: Option<Part>,
-    pub(crate) searches: Arc<Searches>,
+    /// Whether any code has iterated over the rows recently. Later versions and compactions share the flag.
+    pub(super) was_scanned: Arc<AtomicBool>,
 }
 
 /// A step between two versions that was applied to a table.
@@ -131,8 +133,8 @@ impl Table {
     /// Returns an empty table of the same type.
     pub(crate) fn emptied(&self) -> Self {
         let (name, keys) = (Arc::clone(&self.name), Arc::clone(&self.keys));
-        let searches = Arc::clone(&self.searches);
-        Self { part: self.part, searches, ..Self::without_records(name, keys, self.seed, self.width) }
+        let was_scanned = Arc::clone(&self.was_scanned);
+        Self { part: self.part, was_scanned, ..Self::without_records(name, keys, self.seed, self.width) }
     }
 
     fn without_records(name: Arc<str>, keys: Arc<KeyPlan>, seed: KeySeed, width: RowWidth) -> Self {
@@ -149,7 +151,7 @@ impl Table {
             count: 0,
             fingerprint: Fingerprint::default(),
             part: None,
-            searches: Arc::default(),
+            was_scanned: Arc::default(),
         }
     }
 
@@ -288,10 +290,16 @@ impl Table {
         found.map(|(at, row)| (Position::Overlay(at), row))
     }
 
+    /// Keeps the plain rows of a packed table in memory for a while.
+    #[inline]
+    pub(super) fn note_scan(&self) {
+        self.was_scanned.store(true, Relaxed);
+    }
+
     /// Iterates over all records, in no particular order.
     #[inline]
     pub fn rows(&self) -> impl Iterator<Item = Row<'_>> {
-        self.searches.note_scan();
+        self.note_scan();
         let shards = 0..self.base.shards().len();
         let base = shards.flat_map(|shard| self.shard_rows(shard));
         base.chain(self.overlay_rows()).map(|(_, row)| row)
@@ -299,7 +307,7 @@ impl Table {
 
     /// Iterates over all records in parallel.
     pub(crate) fn par_rows(&self) -> impl ParallelIterator<Item = Row<'_>> {
-        self.searches.note_scan();
+        self.note_scan();
         self.par_rows_unlike(None)
     }
 
@@ -318,7 +326,7 @@ impl Table {
 
     /// Splits the records into parts, for a scan that threads share or that is continued later. A table returns the same parts each time.
     pub fn parts(&self) -> impl Iterator<Item = impl Iterator<Item = Row<'_>> + Send> {
-        self.searches.note_scan();
+        self.note_scan();
         self.parts_of(self.base.shards())
     }
 

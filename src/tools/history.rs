@@ -100,7 +100,10 @@ impl History {
         if let Some((name, part)) = types.partial_types().next().zip(types.part()) {
             return Err(TableMismatch::Partial { type_name: name.to_owned(), part }.into());
         }
-        let loader = VersionLoader::open(dataset, &memory)?.with_types(types).with_progress(progress);
+        let loader = VersionLoader::open(dataset, &memory)?
+            .keeping_packed_rows()
+            .with_types(types)
+            .with_progress(progress);
         let opened = Chain::despite_retention(dataset, |chain| {
             let (loader, held) = (&loader, held.clone());
             async move {

@@ -76,38 +76,69 @@ impl TypeStats {
     fn of_table(schema: &Schema, table: &Table) -> Result<Self, WireError> {
         let shards = table.base.shards();
         let overlay: Vec<u64> = table.overlay.live_sections().map(|(_, live)| live.section.bytes()).collect();
+        let index = schema.find_type(table.name()).expect("a table is of a type of its schema");
+        let fields = &schema.structure(schema.record_type(index).structure).fields;
+        let mut tallies: Vec<_> = fields.iter().map(|field| FieldTally::new(schema, &field.kind)).collect();
+        let mut rows_bytes = 0;
+        // A packed table is unpacked one shard at a time.
+        for shard in shards {
+            shard.records.with_plain(|plain| {
+                rows_bytes += plain.section().name().length;
+                let rows = || {
+                    shard.rows(&table.slots).map(|(slot, _)| plain.row((slot.0 - shard.first_slot) as u32))
+                };
+                tallies.iter_mut().try_for_each(|tally| tally.add(rows()))
+            })?;
+        }
+        tallies.iter_mut().try_for_each(|tally| tally.add(table.overlay_rows().map(|(_, row)| row)))?;
+        let fields =
+            fields.iter().zip(tallies).map(|(field, tally)| tally.finish(field.shown_name(), table.len()));
         Ok(Self {
             name: table.name().to_owned(),
             records: table.len(),
             shards: shards.len() as u64,
-            rows_bytes: shards.iter().map(|shard| shard.records.section().name().length).sum(),
+            rows_bytes,
             keys_bytes: shards.iter().map(|shard| shard.keys_section.name().length).sum(),
             overlay_sections: overlay.len() as u64,
             overlay_bytes: overlay.iter().sum(),
             applied_steps: table.applied.len() as u64,
-            fields: field_stats(schema, table)?,
+            fields: fields.collect(),
         })
     }
 }
 
-fn field_stats(schema: &Schema, table: &Table) -> Result<Vec<FieldStats>, WireError> {
-    let index = schema.find_type(table.name()).expect("a table is of a type of its schema");
-    let structure = schema.structure(schema.record_type(index).structure);
-    let mut fields = Vec::new();
-    for field in &structure.fields {
+/// Adds up the size of one field.
+struct FieldTally {
+    slots: Slots,
+    seen: Seen,
+    /// The size of the pointers so far, and of their values.
+    pointed_bytes: u64,
+}
+
+impl FieldTally {
+    fn new(schema: &Schema, kind: &FieldKind) -> Self {
         let mut slots = Slots::default();
-        slots.collect(schema, &field.kind);
-        let mut seen = Seen::default();
-        let mut bytes = slots.bits.div_ceil(8) * table.len();
-        for row in table.rows() {
-            for pointer in &slots.pointers {
-                bytes += 8 + seen.add(row, *pointer)?;
+        slots.collect(schema, kind);
+        Self { slots, seen: Seen::default(), pointed_bytes: 0 }
+    }
+
+    /// Adds rows that share no section with earlier rows.
+    fn add<'r>(&mut self, rows: impl Iterator<Item = Row<'r>>) -> Result<(), WireError> {
+        for row in rows {
+            for pointer in &self.slots.pointers {
+                self.pointed_bytes += 8 + self.seen.add(row, *pointer)?;
             }
         }
-        let distinct = (!slots.pointers.is_empty()).then_some(seen.hashes.len() as u64);
-        fields.push(FieldStats { name: field.shown_name().to_owned(), bytes, distinct });
+        // The next section may get the memory of this one.
+        self.seen.addresses.clear();
+        Ok(())
     }
-    Ok(fields)
+
+    fn finish(self, name: &str, records: u64) -> FieldStats {
+        let bytes = self.slots.bits.div_ceil(8) * records + self.pointed_bytes;
+        let distinct = (!self.slots.pointers.is_empty()).then_some(self.seen.hashes.len() as u64);
+        FieldStats { name: name.to_owned(), bytes, distinct }
+    }
 }
 
 /// The values of a field that were counted.

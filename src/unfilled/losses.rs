@@ -3,7 +3,7 @@
 use super::{FieldsByType, StoredField, fields_of, filled_fields};
 use crate::identifiers::Version;
 use crate::schema::{Field, FieldKind, Schema};
-use crate::state::State;
+use crate::state::{RowBuffer, State};
 use crate::wire::{DynamicStruct, ElementSize, Pointer, element_size, field_values};
 
 /// The losses that a writer refuses. The producer warns of all others.
@@ -117,8 +117,10 @@ fn retain_with_values(
     let chosen: Vec<_> = fields.iter().map(|it| it.field).collect();
     // Whether some records have a value, and whether some have none.
     let mut found = vec![(false, false); fields.len()];
+    let mut buffer = RowBuffer::new();
     for row in table.rows() {
-        let record = DynamicStruct::new(schema, schema.record_type(index).structure, row.reader());
+        let record = if row.lacks_plain_form() { buffer.read(row) } else { row.reader() };
+        let record = DynamicStruct::new(schema, schema.record_type(index).structure, record);
         field_values::for_each(record, &chosen, &mut |at, holder| {
             if has_value(schema, holder, chosen[at]) {
                 found[at].0 = true;

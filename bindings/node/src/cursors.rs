@@ -71,7 +71,6 @@ pub(crate) fn changes<'c>(
 pub(crate) fn scan<'c>(addon: &Addon, env: Env<'c>, [state, table, ..]: Arguments<'c>) -> Result<Value<'c>> {
     let (states, table) = (addon.states.borrow(), env.handle(table)?);
     let state = states.state(env.handle(state)?)?;
-    state.tables()[table].note_search();
     let cursor = Cursor::new(Arc::clone(state), |state| Box::new(state.tables()[table].rows()));
     addon.cursors.borrow_mut().insert(env, Open::Scan(cursor))
 }

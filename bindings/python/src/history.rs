@@ -60,7 +60,7 @@ pub(crate) fn diff(
     run(py, Duration::ZERO, async |interrupt| {
         let dataset = location.dataset()?;
         let segments = location.memory().open_for(&dataset, dataset.store().state_options()?)?;
-        let mut loader = VersionLoader::new(&dataset, segments);
+        let mut loader = VersionLoader::new(&dataset, segments).keeping_packed_rows();
         if type_name.is_some() {
             loader = loader.with_types(TypeFilter::only(type_name));
         }

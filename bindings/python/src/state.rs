@@ -149,7 +149,7 @@ impl State {
     fn keys<'py>(&self, py: Python<'py>, name: &str, part: usize) -> Result<Option<Objects<'py>>> {
         let records = self.state.held_records(name)?;
         let labels = key::address_labels(self.state.schema(), name);
-        let key = |row| Ok(key::to_python(py, &records.key(row)?, &labels)?);
+        let key = |row| Ok(records.with_key(row, |key| key::to_python(py, &key, &labels))??);
         self.table(name)?.parts().nth(part).map(|rows| rows.map(key).collect()).transpose()
     }
 
@@ -163,9 +163,6 @@ impl State {
     ) -> Result<Option<Objects<'py>>> {
         let table = self.table(name)?;
         let maker = self.maker(py, table, selection)?;
-        if part == 0 {
-            table.note_search();
-        }
         let make = |row: Row<'_>| row.with_scanned(maker.wanted(), |record| maker.make(py, record));
         table.parts().nth(part).map(|rows| rows.map(make).collect()).transpose()
     }
@@ -234,11 +231,7 @@ impl State {
         let positions = positions(self.state.schema(), self.table(name)?, &fields)?;
         compute(py, |interrupt| {
             let rows = match (&search.filters[..], &search.sort[..], search.limit) {
-                ([], [], None) => {
-                    let table = self.table(name)?;
-                    table.note_search();
-                    table.rows().collect()
-                }
+                ([], [], None) => self.table(name)?.rows().collect(),
                 _ => self.sorted_query(name, &search)?.find()?.rows,
             };
             let chunks = if rows.is_empty() { vec![&rows[..]] } else { rows.chunks(BATCH_RECORDS).collect() };

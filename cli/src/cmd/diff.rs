@@ -122,7 +122,9 @@ impl Diff {
             let advice = "to compare two versions of one dataset, run `hollowcast diff URL FROM TO`";
             return Err(Usage(format!("--version and --other-* need a second dataset; {advice}")).into());
         }
-        let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
+        let session = Session::open(&self.dataset.open(common)?, common)?
+            .keeping_packed_rows()
+            .of_type(self.type_name.as_deref());
         let chain = session.chain().await?;
         let from = match from {
             Some(name) => resolve(&chain, name).await?,
@@ -162,7 +164,8 @@ impl Diff {
     }
 
     async fn load(&self, dataset: &Dataset, name: Option<VersionName>, common: &Common) -> Result<Loaded> {
-        let session = Session::open(dataset, common)?.of_type(self.type_name.as_deref());
+        let session =
+            Session::open(dataset, common)?.keeping_packed_rows().of_type(self.type_name.as_deref());
         let chain = session.chain().await?;
         if name.is_none() {
             for hold in notes::of_holds(chain.entry()) {

@@ -84,7 +84,9 @@ impl Export {
             return Err(Usage(conflict.to_owned()).into());
         }
         self.out.as_deref().map_or(Ok(()), refuse_foreign_path).map_err(hollowcast::Error::from)?;
-        let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
+        let session = Session::open(&self.dataset.open(common)?, common)?
+            .keeping_packed_rows()
+            .of_type(self.type_name.as_deref());
         let loaded = session.load_named(self.version).await?;
         let state = &loaded.state;
         let table = || table_of(state, self.type_name.as_deref());

@@ -82,7 +82,8 @@ impl Find {
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let conditions = self.filters.iter().map(|text| condition(text)).collect::<Result<Vec<_>>>()?;
         let dataset = self.dataset.open(common)?;
-        let session = Session::open(&dataset, common)?.of_type(self.type_name.as_deref());
+        let session =
+            Session::open(&dataset, common)?.keeping_packed_rows().of_type(self.type_name.as_deref());
         let loaded = session.load_named(self.version).await?;
         let (state, schema) = (&loaded.state, loaded.state.schema());
         let name = table_of(state, self.type_name.as_deref())?.name();

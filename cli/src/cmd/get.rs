@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::escaped;
-use hollowcast::consumer::Wait;
+use hollowcast::consumer::{ConsumerSettings, Wait};
 use hollowcast::loader::VersionName;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Consumer, State};
@@ -72,10 +72,15 @@ impl Get {
     async fn load(&self, common: &Common) -> Result<Arc<State>> {
         let dataset = self.dataset.open(common)?;
         let Some(position) = &self.at_least else {
-            let session = Session::open(&dataset, common)?.of_type(self.type_name.as_deref());
+            let session =
+                Session::open(&dataset, common)?.keeping_packed_rows().of_type(self.type_name.as_deref());
             return Ok(session.load_named(self.version).await?.state);
         };
-        let builder = Consumer::builder(&dataset).memory(memory(common)).packed(false).wait(Wait::Never);
+        // The form of rows is a setting for long-running consumers, which `get` ignores.
+        let variables = [("HOLLOWCAST_PACKED".to_owned(), String::new())].into();
+        let builder = Consumer::builder(&dataset)
+            .settings(ConsumerSettings { variables, ..ConsumerSettings::default() });
+        let builder = builder.memory(memory(common)).unpacks_checked_lookups().wait(Wait::Never);
         let builder = self.type_name.iter().fold(builder, |builder, name| builder.types([name]));
         let consumer = Box::pin(builder.start()).await?;
         warn_if_stopped(&dataset).await;

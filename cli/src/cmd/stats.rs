@@ -29,7 +29,7 @@ pub struct Stats {
 impl Stats {
     /// Prints the sizes.
     pub async fn run(&self, common: &Common) -> Result<u8> {
-        let session = Session::open(&self.dataset.open(common)?, common)?;
+        let session = Session::open(&self.dataset.open(common)?, common)?.keeping_packed_rows();
         let loaded = session.load_named(self.version).await?;
         let state = &loaded.state;
         let stats = TypeStats::of_state(state).map_err(hollowcast::Error::from)?;

@@ -41,7 +41,7 @@ const POLL_LOG: Duration = Duration::from_secs(5);
 /// process of the host had loaded the version before), the bytes fetched and the duration. If the state directory already has the current version, the first line has no route; with --json
 /// its "route" is null.
 ///
-/// With packed rows, a further line tells whether packing has ended, and how many bytes are in memory.
+/// With --packed, a further line tells whether packing has ended, and how many bytes are in memory.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast watch ./data/airports
@@ -117,7 +117,7 @@ impl Watch {
             Some(Until::Target) => printer.is_confirmed.load(Ordering::Acquire),
             _ => version >= until,
         };
-        let builder = Consumer::builder(&dataset).settings(self.settings(common));
+        let builder = Consumer::builder(&dataset).settings(self.settings(common)).unpacks_checked_lookups();
         let has_flag = self.packed.apply();
         let builder = if common.bus.is_some() { builder.bus(&*bus::open(common)?) } else { builder };
         let consumer = builder.listener(Arc::clone(&printer) as _).start().await?;
@@ -130,8 +130,11 @@ impl Watch {
         if *printer.reached.borrow() == 0 {
             printer.show(&without_refresh(&consumer), false);
         }
-        printer.packing.follow(&consumer);
-        printer.packed();
+        // Scripts that have not asked for packed rows expect only the lines about versions.
+        if has_flag || !self.heap && dataset.store().packs_rows()? {
+            printer.packing.follow(&consumer);
+            printer.packed();
+        }
         let written = tokio::select! {
             // A failed write must be reported even if it was the last line before the end.
             biased;

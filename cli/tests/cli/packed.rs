@@ -43,6 +43,15 @@ fn command(sandbox: &Sandbox, verb: &str, state: &TempDir, variable: &str) -> Co
     command
 }
 
+/// Tells whether a file of the state directory has the whole note of a record that no test changes.
+fn has_plain_rows(state: &TempDir) -> bool {
+    let note = b"a teapot that holds 333 cups, and is made of porcelain";
+    let mut files = std::fs::read_dir(state.path().join("segments")).unwrap();
+    files.any(|file| {
+        std::fs::read(file.unwrap().path()).unwrap().windows(note.len()).any(|bytes| bytes == note)
+    })
+}
+
 fn run(mut command: Command, rest: &str) -> RunResult {
     command.args(rest.split_whitespace()).run_to_end().into()
 }
@@ -64,8 +73,37 @@ fn only_commands_that_would_pack_refuse_the_heap_and_tmpfs() {
     run("watch", "1", "").fails(3, &["tmpfs"]);
     run("watch", "maybe", "").fails(3, &["HOLLOWCAST_PACKED", "true or false"]);
     run("watch", "", "--packed=maybe").fails(2, &["true or false"]);
-    #[cfg(feature = "services")]
-    run("serve", "", "--packed --listen 127.0.0.1:0").fails(3, &["tmpfs"]);
+}
+
+#[test]
+fn commands_leave_no_plain_rows_of_a_packed_snapshot() {
+    let (sandbox, items) = (Sandbox::new(), (0..400).map(|id| item(id, id % 97)).collect::<String>());
+    sandbox.publish("1.jsonl", &items, &["--type=Item", "--key=id", "--packed"]).succeeds();
+    sandbox.run("rules", &["--max-field-change=Item:price=50%", "--require=shelf>=0"]).succeeds();
+    let changes = sandbox.file("2.jsonl", item(1, 500) + &item(400, 1)).display().to_string();
+    let upsert = format!("--upsert {changes}");
+    let calls = [
+        ("get", "item/30", "holds 30 cups"),
+        ("find", "price=0.25 shelf=37", "holds 37 cups"),
+        ("find", "note^=a --count", "400"),
+        ("watch", "--until 1", "400 records"),
+        ("publish", upsert.as_str(), ""),
+        ("set", "item/2 shelf=7", ""),
+        ("delete", "item/3", ""),
+        ("export", "", "holds 400 cups"),
+        ("diff", "1 4", "item/3"),
+        ("history", "item/2", "shelf"),
+        ("stats", "", "note"),
+    ];
+    for (verb, rest, expected) in calls {
+        let state = on_disk();
+        let output = run(command(&sandbox, verb, &state, ""), rest).succeeds().stdout;
+        assert!(output.contains(expected) && !output.contains("resident"), "{verb} {rest}: {output}");
+        assert!(!has_plain_rows(&state), "{verb} {rest}");
+    }
+    let state = on_disk();
+    run(command(&sandbox, "watch", &state, "false"), "--until 1").succeeds();
+    assert!(has_plain_rows(&state));
 }
 
 #[test]
@@ -281,17 +319,12 @@ mod service {
         }
 
         #[test]
-        fn searches_read_packed_rows_until_the_host_has_plain_ones() {
+        fn searches_write_no_plain_rows() {
             let (sandbox, states) = (published(), [on_disk(), on_disk()]);
             let changed = |price| (0..=ITEMS).step_by(100).map(|id| item(id, price)).collect::<String>();
             sandbox.change("--upsert", "2.jsonl", &changed(500), &["--packed"]).succeeds();
             sandbox.change("--upsert", "3.jsonl", &changed(600), &[]).succeeds();
             let plain = serve(&sandbox, &states[0], "plain", "state.packed = false");
-            let whole = gauge(&plain, "memory_bytes").unwrap();
-            let has_plain_rows = || {
-                let mut files = std::fs::read_dir(states[1].path().join("segments")).unwrap();
-                files.any(|file| file.unwrap().metadata().unwrap().len() > whole / 2)
-            };
             let compare = |packed: &Service, search: &str| {
                 let path = format!("/api/airports/Item?{search}");
                 assert_eq!(body(packed, &path), body(&plain, &path), "{search}");
@@ -302,17 +335,11 @@ mod service {
                 "q=GREEN+cups",
                 "sort=-note&after=70",
             ];
-            for search in searches {
-                compare(&serve(&sandbox, &states[1], "once", ""), search);
-                assert!(!has_plain_rows(), "{search}");
+            let packed = serve(&sandbox, &states[1], "packed", "");
+            for search in searches.repeat(3) {
+                compare(&packed, search);
             }
-            let steady = serve(&sandbox, &states[1], "steady", "");
-            for _ in 0..2 {
-                for search in searches {
-                    compare(&steady, search);
-                }
-                until(|| has_plain_rows().then_some(()).ok_or_else(|| steady.log()));
-            }
+            assert_eq!(states.each_ref().map(crate::packed::has_plain_rows), [true, false]);
         }
 
         #[test]

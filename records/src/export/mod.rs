@@ -123,7 +123,7 @@ impl<'s> Exporter<'s> {
     }
 
     fn print(&self, row: Row<'_>, text: &mut Vec<u8>) -> hollowcast::Result<()> {
-        Ok(self.printer.print(self.structure, row.reader(), text)?)
+        Ok(row.with_whole(|record| self.printer.print(self.structure, record, text))?)
     }
 
     /// Runs `each` on the members of each record.

@@ -59,9 +59,12 @@ impl<'s> Exporter<'s> {
         let of_parts = parts.into_par_iter().map(|rows| {
             let mut tallies = empty();
             for row in rows {
-                let record = DynamicStruct::new(self.schema, self.structure, row.reader());
-                field_values::for_each(record, fields, &mut |at, holder| {
-                    tallies[at].add(holder.value(fields[at]).unwrap_or(DynamicValue::Null), found[at].label);
+                row.with_whole(|record| {
+                    let record = DynamicStruct::new(self.schema, self.structure, record);
+                    field_values::for_each(record, fields, &mut |at, holder| {
+                        tallies[at]
+                            .add(holder.value(fields[at]).unwrap_or(DynamicValue::Null), found[at].label);
+                    });
                 });
             }
             tallies

@@ -2,7 +2,7 @@
 
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use hollowcast::state::Row;
-use hollowcast::wire::WireError;
+use hollowcast::wire::{StructReader, WireError};
 
 use super::comparison::Comparison;
 use super::path::Path;
@@ -22,7 +22,7 @@ impl Requirement {
     }
 
     pub(crate) fn holds(&self, row: Row<'_>) -> Result<bool, WireError> {
-        self.0.holds_for_all(row.reader())
+        row.with_whole(|record| self.0.holds_for_all(record))
     }
 }
 
@@ -74,10 +74,30 @@ impl FieldReader {
         row: Row<'a>,
         values: &mut Vec<FieldValue<'a>>,
     ) -> Result<(), WireError> {
+        self.read_record(row.reader(), values)
+    }
+
+    /// Tells whether two rows have the same values, without reading the plain form of packed rows.
+    pub(crate) fn has_same_values(&self, rows: [Row<'_>; 2]) -> Result<bool, WireError> {
+        rows[0].with_whole(|first| {
+            rows[1].with_whole(|second| {
+                let (mut of_first, mut of_second) = (Vec::new(), Vec::new());
+                self.read_record(first, &mut of_first)?;
+                self.read_record(second, &mut of_second)?;
+                Ok(of_first == of_second)
+            })
+        })
+    }
+
+    fn read_record<'a>(
+        &'a self,
+        record: StructReader<'a>,
+        values: &mut Vec<FieldValue<'a>>,
+    ) -> Result<(), WireError> {
         let mut add = |value| {
             values.push(FieldValue(value));
             false
         };
-        self.route.any(row.reader(), &mut add).map(drop)
+        self.route.any(record, &mut add).map(drop)
     }
 }

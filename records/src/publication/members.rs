@@ -98,7 +98,9 @@ impl Missing {
             path.push(field);
         }
         let has = |row: &Row<'_>| {
-            has_value(DynamicValue::Struct(DynamicStruct::new(schema, structure, row.reader())), &path)
+            row.with_whole(|record| {
+                has_value(DynamicValue::Struct(DynamicStruct::new(schema, structure, record)), &path)
+            })
         };
         let parts: Vec<_> = table.parts().collect();
         let count = parts.into_par_iter().map(|rows| rows.filter(has).count() as u64).sum();

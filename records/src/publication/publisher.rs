@@ -291,6 +291,7 @@ impl Publisher {
         let allow_shrink = self.checks.allow_shrink || self.options.content != Content::Complete;
         Checks { allow_shrink, ..self.checks.clone() }
             .add_with_rules(&self.rules, producer)
+            .compares_all_records(self.options.content == Content::Complete)
             .publish_schema_changes()
             .takeover(self.takeover)
             .wording(self.wording)

@@ -57,11 +57,13 @@ impl TypeInput {
             let (record, mut key) = (StructReader::root(words)?, Vec::new());
             keys.write_bytes(record, &mut key)?;
             if let Some(row) = table.get_bytes(&key) {
-                let records = (
-                    DynamicStruct::new(old_schema, old, row.reader()),
-                    DynamicStruct::new(schema, new, record),
-                );
-                columns.iter_mut().for_each(|column| column.add(records));
+                row.with_whole(|stored| {
+                    let records = (
+                        DynamicStruct::new(old_schema, old, stored),
+                        DynamicStruct::new(schema, new, record),
+                    );
+                    columns.iter_mut().for_each(|column| column.add(records));
+                });
             }
             Ok(())
         };

@@ -174,12 +174,8 @@ impl Datasets {
         );
         let memory = options.memory().open(options.state_options()?, &Environment::system())?;
         for source in &options.sources {
-            // Each consumer would fail, and try again for ever.
-            if let Some(directory) = memory.state_directory()
-                && source.store().packs_rows()?
-            {
-                directory.expect_disk()?;
-            }
+            // With an invalid setting, each consumer would fail, and try again for ever.
+            source.store().packs_rows()?;
         }
         let searches: Vec<_> =
             options.wildcards().map(|store| Arc::new(Mutex::new(Searches::new(store.clone())))).collect();

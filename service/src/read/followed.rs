@@ -77,7 +77,7 @@ impl Followed {
         first_readings: &Arc<FirstReadings>,
     ) -> hollowcast::Result<Self> {
         let memory = options.memory();
-        let loader = VersionLoader::open(&dataset, &memory)?.with_types(filter);
+        let loader = VersionLoader::open(&dataset, &memory)?.keeping_packed_rows().with_types(filter);
         Ok(Self {
             surveys: fleet::Surveys::open(&dataset)?.into(),
             checks: status::Checks::open(&dataset)?.into(),

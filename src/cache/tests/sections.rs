@@ -147,14 +147,3 @@ fn a_new_file_is_not_removed_in_place_of_an_old_one() {
     assert!(!temporary::remove_same(&path, &before).unwrap());
     assert!(path.exists());
 }
-
-#[test]
-fn one_process_at_a_time_computes_a_recipe() {
-    let host = Host::new();
-    let [one, other] = [b"1", b"2"].map(|inputs| crate::identifiers::ContentHash::of(inputs));
-    let lock = host.directory.try_lock_recipe(one).unwrap();
-    let second = host.reopen();
-    assert!(second.try_lock_recipe(one).is_none() && second.try_lock_recipe(other).is_some());
-    drop(lock);
-    assert!(second.try_lock_recipe(one).is_some());
-}

@@ -15,6 +15,8 @@ impl ConsumerBuilder {
     ///
     /// This is a test of [`accept`](Self::accept), so it also protects the start. It reads all records at the start
     /// and after a snapshot or a change of the schema, and otherwise only the changed ones.
+    ///
+    /// If all declared structs own their fields, the rows stay [packed](Self::packed) in memory.
     #[must_use]
     pub fn record<T: Record>(mut self) -> Self {
         let own = T::DESCRIPTION;
@@ -29,6 +31,7 @@ impl ConsumerBuilder {
                 self.indexes.indexes.push(declared);
             }
         }
+        self.reads = self.reads.with_struct(T::OWNS_FIELDS);
         let id = TypeId::of::<T::Static>();
         self.field_watch.name_record(id, own);
         self.guard(Guard { id, own, check_record: T::check_record })
@@ -73,7 +76,7 @@ impl Guard {
             let Err(error) = checked else {
                 return Ok(());
             };
-            let key = new.held_records(name)?.key(row).map(|key| format!("record {:?}: ", key.to_string()));
+            let key = new.held_records(name)?.with_key(row, |key| format!("record {:?}: ", key.to_string()));
             Err(format!("{}{}", key.unwrap_or_default(), error.within(name)).into())
         })
     }

@@ -11,7 +11,7 @@ use crate::error::Result;
 use crate::fleet::{Fleet, Place};
 use crate::identifiers::Version;
 use crate::identity::host;
-use crate::loader::{Purger, RowForm};
+use crate::loader::Purger;
 use crate::schema::TypeFilter;
 use crate::state::DeclaredIndex;
 
@@ -70,7 +70,8 @@ pub(super) struct Resolved {
     pub(super) memory: Memory,
     pub(super) options: StateDirectoryOptions,
     pub(super) limit: Option<u64>,
-    pub(super) row_form: RowForm,
+    /// `None` unless the program or the host has chosen a form of rows.
+    pub(super) is_packed: Option<bool>,
     /// Where it reports; `None` without a name.
     pub(super) fleet: Option<Fleet>,
     pub(super) purger: Purger,
@@ -125,16 +126,12 @@ impl ConsumerBuilder {
         let is_mapped = matches!(memory, Memory::Mapped(_));
         let variable = |name: &str| text(name).filter(|_| is_mapped);
         let sources = StateSources { store: self.dataset.store(), variable: &variable };
-        let row_form = match if self.packed.is_some() { self.packed } else { sources.packs_rows()? } {
-            Some(true) => RowForm::Packed,
-            None if self.unpacks_lookups => RowForm::AsPublished,
-            Some(false) | None => RowForm::Plain,
-        };
+        let is_packed = if self.packed.is_some() { self.packed } else { sources.packs_rows()? };
         Ok(Resolved {
             memory,
             options: self.state_directory.take().map_or_else(|| sources.options(), Ok)?,
             limit: sources.limit(self.state_limit)?,
-            row_form,
+            is_packed,
             fleet,
             purger,
         })

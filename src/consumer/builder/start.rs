@@ -8,6 +8,7 @@ use futures::FutureExt;
 use futures::future;
 use tokio::sync::{Mutex, Notify};
 
+use super::rows::RowChoice;
 use super::settings::Resolved;
 use super::{ConsumerBuilder, Wait};
 use crate::announce::{AnnouncementWatcher, watch};
@@ -15,18 +16,17 @@ use crate::cache::SegmentStore;
 use crate::consumer::compaction::Compactor;
 use crate::consumer::follower::{Follower, FollowerOptions};
 use crate::consumer::kept::KeptStates;
-use crate::consumer::packing::Packer;
 use crate::consumer::reaper::Reaper;
 use crate::consumer::{Consumer, ConsumerError, Meter, RefreshListener, Shared, StateChange};
 use crate::environment::{Backoff, Environment};
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::{ErrorKind, Result};
 use crate::fleet::{Membership, Reporter, Starting};
 use crate::keys::TrustError;
 use crate::listeners::Listeners;
-use crate::loader::{Purger, RowForm, VersionLoader};
+use crate::loader::{Purger, VersionLoader};
 use crate::log::{LogError, check_ring_name};
 use crate::part::Part;
-use crate::state::{Indexer, PlainReadWarning};
+use crate::state::Indexer;
 use crate::tasks;
 
 /// The pause after the first failed refresh. Most failures are short.
@@ -42,7 +42,7 @@ impl ConsumerBuilder {
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
     pub async fn start(mut self) -> Result<Consumer> {
-        let Resolved { memory, options, limit, row_form, fleet, purger } = self.resolve()?;
+        let Resolved { memory, options, limit, is_packed, fleet, purger } = self.resolve()?;
         check_ring_name(&self.identity.ring)?;
         if let Some((index, count, types)) = self.part.take() {
             let part = Part::new(index, count)?;
@@ -53,7 +53,7 @@ impl ConsumerBuilder {
             self.identity.part = Some(part);
         }
         let segments = memory.open_with_limit(&self.dataset, options, limit)?;
-        let rows = RowChoice::new(row_form, &segments)?;
+        let rows = RowChoice::new(is_packed, self.reads, &segments, self.dataset.name());
         let Some(fleet) = fleet else {
             return Box::pin(self.follow(segments, rows, purger, None)).await;
         };
@@ -80,7 +80,7 @@ impl ConsumerBuilder {
     async fn follow(
         mut self,
         segments: SegmentStore,
-        RowChoice { form, packer, obstacle }: RowChoice,
+        rows: RowChoice,
         purger: Purger,
         membership: Option<Arc<Membership>>,
     ) -> Result<Consumer> {
@@ -93,12 +93,10 @@ impl ConsumerBuilder {
         self.field_watch.connect(logged_as, membership.as_ref());
         self.field_watch.name(|names| names.indexed = self.indexes.paths());
         let indexer = Indexer::new(self.indexes, segments.clone())?;
-        let loader = VersionLoader::new(&dataset, segments)
+        let loader = rows
+            .apply_to(VersionLoader::new(&dataset, segments))
             .with_chosen_transfer(self.transfer)
             .with_types(self.types)
-            .with_row_form(form)
-            .unpacking_lookups(self.unpacks_lookups)
-            .deferring_checks(self.unpacks_lookups)
             .with_indexer(indexer.clone())
             .with_progress(self.progress);
         loader.download_limits()?;
@@ -106,7 +104,7 @@ impl ConsumerBuilder {
             thresholds: self.compaction,
             loader: loader.clone(),
             indexer: indexer.clone(),
-            packer: packer.clone(),
+            packer: rows.packer.clone(),
             listeners: Arc::clone(&listeners),
             turn: Mutex::default(),
             purger: Mutex::new(purger),
@@ -117,7 +115,7 @@ impl ConsumerBuilder {
             tests: self.tests,
             remote: self.remote,
             indexer,
-            packer,
+            packer: rows.packer,
             listeners: Arc::clone(&listeners),
             kept: KeptStates::new(self.kept_states),
             pinned: self.pinned,
@@ -125,8 +123,7 @@ impl ConsumerBuilder {
             reaper: Arc::new(Reaper::new(environment.clone())),
             handles: Arc::default(),
             field_watch: self.field_watch,
-            plain_read_warning: (form == RowForm::Packed && !self.unpacks_lookups)
-                .then(|| PlainReadWarning::new(dataset.name())),
+            plain_reads: rows.plain_reads,
             keys: self.keys,
         };
         let mut follower = Follower::new(loader, options);
@@ -141,12 +138,7 @@ impl ConsumerBuilder {
         if !follower.keep_row_form() {
             compactor.packer = None;
         }
-        if let Some(error) = obstacle.filter(|_| follower.has_packed_snapshots()) {
-            tracing::info!(%error, "the dataset has packed snapshots, but this consumer uses plain rows");
-        }
-        let shared = Arc::new_cyclic(|shared| {
-            Shared::new(follower.owned_by(shared), compactor, listeners, environment.clone())
-        });
+        let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));
         shared.tell_changed(&StateChange::first(shared.state.load_full()));
         let first = if is_served {
             shared.first_refresh(environment.clock.sleep(self.first_refresh)).await
@@ -163,28 +155,6 @@ impl ConsumerBuilder {
             tasks::spawn("reaper", Arc::clone(&shared.reaper), |reaper| Arc::clone(reaper).run().boxed()),
         ];
         Ok(Consumer { shared, tasks: Arc::new(tasks), reporter: None, bus_status, meter })
-    }
-}
-
-/// The form of rows, before the first state is known.
-struct RowChoice {
-    form: RowForm,
-    /// `None` for plain rows.
-    packer: Option<Arc<Packer>>,
-    /// Why the rows cannot be as they are published.
-    obstacle: Option<Error>,
-}
-
-impl RowChoice {
-    /// Fails if packed rows were asked for, and cannot work in `segments`.
-    fn new(form: RowForm, segments: &SegmentStore) -> Result<Self> {
-        match (form != RowForm::Plain).then(|| Packer::new(segments)).transpose() {
-            Ok(packer) => Ok(Self { form, packer, obstacle: None }),
-            Err(error) if form == RowForm::AsPublished => {
-                Ok(Self { form: RowForm::Plain, packer: None, obstacle: Some(error) })
-            }
-            Err(error) => Err(error),
-        }
     }
 }
 

@@ -110,8 +110,8 @@ impl Follower {
     pub(super) async fn test(&mut self, new: &Loaded) -> Result<()> {
         let listener = Arc::downgrade(&self.field_watch);
         new.state.set_name_listener(listener);
-        if let Some(warning) = &self.plain_read_warning {
-            new.state.set_plain_read_warning(warning);
+        if let Some(plain_reads) = self.plain_reads.as_ref().filter(|_| self.packs(new)) {
+            new.state.set_plain_reads(plain_reads);
         }
         self.expose(new).await;
         if self.tests.is_empty() {

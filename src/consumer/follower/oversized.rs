@@ -13,8 +13,6 @@ use crate::log::SnapshotReference;
 const REMEMBERED: usize = 2;
 /// A version is tried again after this time at the latest, because nothing shows that a quota was raised.
 const RETRY: Duration = Duration::from_secs(3600);
-/// The time in which the other processes of the host meet the same version, and drop their plain rows too.
-const OTHER_PROCESSES_DELAY: Duration = Duration::from_secs(120);
 
 /// A try to load a version that ended for lack of space.
 pub(super) struct FailedLoad {
@@ -48,8 +46,6 @@ impl OversizedVersion {
 #[derive(Default)]
 pub(super) struct OversizedVersions {
     versions: Vec<OversizedVersion>,
-    /// Until this time on the monotonic clock, each refresh tries again.
-    retries_until: Duration,
 }
 
 impl OversizedVersions {
@@ -68,13 +64,6 @@ impl OversizedVersions {
         self.versions.truncate(REMEMBERED);
     }
 
-    /// Allows all tries for a while, because this process has unmapped files that others may still hold.
-    ///
-    /// The last of them stores the version at once, so the free space does not show that it fits.
-    pub(super) fn expect_room_soon(&mut self, now: Duration) {
-        self.retries_until = now + OTHER_PROCESSES_DELAY;
-    }
-
     pub(super) fn forget(&mut self, target: &ManifestReference) {
         self.versions.retain(|version| version.load.target != *target);
     }
@@ -86,7 +75,7 @@ impl OversizedVersions {
         snapshots: &[SnapshotReference],
         now: Duration,
     ) -> Option<&OversizedVersion> {
-        let version = self.find(target).filter(|_| now >= self.retries_until)?;
+        let version = self.find(target)?;
         let has_new_route = snapshots
             .iter()
             .any(|snapshot| snapshot.version <= target.version && !version.load.snapshots.contains(snapshot));

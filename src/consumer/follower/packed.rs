@@ -1,8 +1,10 @@
 //! The choice between plain and packed rows, and the refusal of a packed snapshot that is served already.
 
+use std::sync::Arc;
+
 use super::Follower;
 use crate::cache::StateDirectory;
-use crate::error::Error;
+use crate::error::{Error, Result};
 use crate::fleet::{Trouble, TroubleKind};
 use crate::loader::{Loaded, RowForm};
 use crate::state::{OpenError, State};
@@ -15,17 +17,41 @@ impl Follower {
     pub(in crate::consumer) fn keep_row_form(&mut self) -> bool {
         let is_packed = self.loader.row_form().is_packed(self.has_packed_snapshots());
         self.warns_of_packed_snapshots = !is_packed && self.loader.row_form() == RowForm::AsPublished;
-        let row_form = if is_packed { RowForm::Packed } else { RowForm::Plain };
-        self.loader = self.loader.clone().with_row_form(row_form).deferring_checks(false);
+        self.loader = self.loader.clone().with_row_form(RowForm::Packed).deferring_checks(false);
         if !is_packed {
-            self.packer = None;
-            self.loader
-                .segments()
-                .state_directory()
-                .into_iter()
-                .for_each(StateDirectory::stop_tracking_files);
+            self.keep_plain_rows();
         }
         is_packed
+    }
+
+    fn keep_plain_rows(&mut self) {
+        self.loader = self.loader.clone().with_row_form(RowForm::Plain);
+        self.packer = None;
+        self.loader.segments().state_directory().into_iter().for_each(StateDirectory::stop_tracking_files);
+    }
+
+    /// Gives the current state and all later states plain rows. If that fails, nothing changes.
+    pub(in crate::consumer) async fn switch_to_plain_rows(&mut self) -> Result<()> {
+        let Some(packed) = self.loaded.as_ref().map(|loaded| Arc::clone(&loaded.state)) else {
+            return Ok(());
+        };
+        let plain = self.indexed(self.loader.unpack(packed).await?, true).await?;
+        self.replace_compacted(plain);
+        self.keep_plain_rows();
+        // A rollback must not bring packed rows back.
+        self.kept.clear().into_iter().for_each(|kept| self.reaper.retire(kept.state));
+        Ok(())
+    }
+
+    /// Tells whether the consumer has packed rows at the version `loaded`.
+    pub(super) fn packs(&self, loaded: &Loaded) -> bool {
+        self.loader.row_form().is_packed(loaded.has_packed_snapshots())
+    }
+
+    /// Returns an error if the program has asked for packed rows, and can start only from a packed snapshot.
+    pub(super) fn refusal_of_plain_snapshots(&self) -> Option<Error> {
+        let must_pack = self.loaded.is_none() && self.loader.row_form() == RowForm::Packed;
+        self.packer.as_ref().filter(|_| must_pack)?.obstacle()
     }
 
     /// Warns once if the consumer would have packed rows, had it started with `new`.

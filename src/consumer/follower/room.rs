@@ -1,9 +1,8 @@
 //! What a consumer does when its disk is full (keeps semantics 24: the old version stays in use).
 //!
-//! Refreshes, compactions and packing all run in [`with_room`], which gives up old states for them, and then
-//! optional plain rows. A version that does not fit even then is refused, until
-//! [`OversizedVersions`](super::OversizedVersions) allows another try. Unused files are evicted one layer below,
-//! by the state directory.
+//! Refreshes, compactions and packing all run in [`with_room`], which gives up old states for them. A version that
+//! does not fit even then is refused, until [`OversizedVersions`](super::OversizedVersions) allows another try.
+//! Unused files are evicted one layer below, by the state directory.
 //!
 //! Old states also hold open files and mappings, so a lack of those frees them too.
 
@@ -32,7 +31,7 @@ pub(in crate::consumer) async fn with_room<T, Try: Future<Output = Result<T>>>(
     reaper: &Reaper<State>,
     mut work: impl FnMut() -> Try,
 ) -> Result<T> {
-    let (mut is_first_try, mut has_dropped_plain_rows) = (true, false);
+    let mut is_first_try = true;
     loop {
         // The task of the reaper may make room while the work runs.
         let freed_before = reaper.freed();
@@ -47,11 +46,7 @@ pub(in crate::consumer) async fn with_room<T, Try: Future<Output = Result<T>>>(
         // Nothing shows whether a garbage collection has freed a state, so the program is asked only once.
         let has_collected = is_first_try && follower.ask_to_release().await;
         if !has_freed && !has_collected {
-            // Only once, because the program may unpack them again at any time.
-            if has_dropped_plain_rows || !follower.drop_plain_rows().await {
-                return Err(error);
-            }
-            has_dropped_plain_rows = true;
+            return Err(error);
         }
         is_first_try = false;
     }
@@ -67,9 +62,6 @@ fn is_lack_of_room(error: &Error) -> bool {
 impl Follower {
     /// Fails without a request if `target` did not fit, and there is neither more room nor another route.
     pub(super) async fn check_room(&mut self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
-        if self.oversized.waiting_for_room(target, &entry.snapshots, self.now()).is_some() {
-            self.drop_plain_rows().await;
-        }
         let waiting = self.oversized.waiting_for_room(target, &entry.snapshots, self.now());
         let Some((version, directory)) = waiting.zip(self.loader.segments().state_directory()) else {
             return Ok(());

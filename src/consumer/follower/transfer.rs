@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::FutureExt;
 use tokio::sync::Mutex;
 
 use super::super::error::ConsumerError;
@@ -113,6 +114,11 @@ impl Follower {
         target: &ManifestReference,
         is_intact: bool,
     ) -> Result<(Loaded, Transfer)> {
+        if let Some(refusal) = self.refusal_of_plain_snapshots()
+            && !self.loader.manifest(entry.dataset, target).boxed().await?.has_packed_snapshots()
+        {
+            return Err(refusal);
+        }
         if entry.rollout.as_ref().is_some_and(|rollout| rollout.before == *target)
             && let Some(recorded) = self.loader.recorded(entry.dataset, target).await
         {
@@ -138,8 +144,7 @@ impl Follower {
 
     /// Gives a state that follows the current one its packed rows.
     pub(super) async fn pack(&self, new: &Loaded) {
-        let is_packed = self.loader.row_form().is_packed(new.has_packed_snapshots());
-        if let Some(packer) = self.packer.as_ref().filter(|_| is_packed) {
+        if let Some(packer) = self.packer.as_ref().filter(|_| self.packs(new)) {
             Box::pin(packer.prepare(&new.state, self.loaded.as_ref().map(|loaded| &*loaded.state))).await;
         }
     }

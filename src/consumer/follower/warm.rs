@@ -45,6 +45,9 @@ impl Follower {
         if self.remote.as_ref().is_some_and(|remote| !remote.may_resume(&loaded)) {
             return Ok(false);
         }
+        if self.refusal_of_plain_snapshots().is_some() && !loaded.has_packed_snapshots() {
+            return Ok(false);
+        }
         let _loading = self.begin_load(&record.manifest);
         let loaded = match self.indexed(loaded.state, true).await {
             // A process with other indexes has recorded it.

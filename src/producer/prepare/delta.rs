@@ -91,7 +91,7 @@ fn encode(change: &TypeChange, encoder: TableEncoder<'_>) -> Result<Vec<Arc<Sect
 
 fn reverse_step(change: &TypeChange, encoder: TableEncoder<'_>) -> Result<TypeStep, EncodeError> {
     let table = encoder.table;
-    let words = |position: &Position| table.words_of(table.row(*position).reader());
+    let words = |position: &Position| table.row(*position).with_whole(|old| table.words_of(old));
     Ok(TypeStep {
         name: table.name().to_owned(),
         from: change.fingerprint,

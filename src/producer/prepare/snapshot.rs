@@ -94,7 +94,9 @@ impl Preparation {
             let rows =
                 kept.par_rows().try_for_each_init(<(Vec<u8>, Vec<u64>)>::default, |(key, message), row| {
                     message.clear();
-                    gather(row.reader(), message).map_err(StageError::from).and_then(|()| put(key, message))
+                    row.with_whole(|record| gather(record, message))
+                        .map_err(StageError::from)
+                        .and_then(|()| put(key, message))
                 });
             let all = rows.and_then(|()| change.written.par_messages().try_for_each_init(Vec::new, put));
             all.map_err(|error| ProducerError::stage(kept.name(), "", error))?;

@@ -136,7 +136,7 @@ impl StagedRecords {
         let is_accepted = match old {
             Some((position, row)) => {
                 let is_first = !staged.seen.mark(position);
-                if is_first && !row_equals(row.reader(), message) {
+                if is_first && !row.with_whole(|old| row_equals(old, message)) {
                     self.push(staged, parent, hash, message)?;
                 }
                 is_first

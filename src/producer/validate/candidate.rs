@@ -147,7 +147,7 @@ impl<'c> ChangedTable<'c> {
     /// Returns the record of an old row, unless another record has its key now.
     fn removed(&self, at: usize, key: &mut Vec<u8>) -> Option<ChangedRecord<'c>> {
         let row = self.parent.row(self.change.old_rows[at].position);
-        self.write_key(row.reader(), key);
+        row.with_key(|record| self.write_key(record, key));
         self.after.get_bytes(key).is_none().then(|| self.record(Some(row), None))
     }
 
@@ -201,7 +201,7 @@ impl<'c> ChangedRecord<'c> {
 /// Returns the key of a row as text.
 pub(super) fn key_of(table: &Table, row: Row<'_>) -> String {
     let mut key = Vec::new();
-    match table.keys().write_bytes(row.reader(), &mut key) {
+    match row.with_key(|record| table.keys().write_bytes(record, &mut key)) {
         Ok(()) => key_text(table.keys().kinds(), &key),
         Err(error) => format!("({error})"),
     }

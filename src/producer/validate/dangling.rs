@@ -11,7 +11,7 @@ use super::{Candidate, Finding, Validator};
 use crate::identifiers::{Fingerprint, KeyHash};
 use crate::schema::{Schema, TypeIndex};
 use crate::state::{Row, State};
-use crate::wire::{KeyPlan, ReferencePlan, WireError, key_text};
+use crate::wire::{KeyPlan, ReferencePlan, StructReader, WireError, key_text};
 
 /// Refuses a version with a reference to a missing record, whether the reference is new or the record was removed.
 ///
@@ -118,7 +118,7 @@ impl<'c> Search<'c> {
     fn search<'r>(&self, index: usize, rows: impl ParallelIterator<Item = Row<'r>>, scope: Scope) -> Found {
         let table = &self.candidate.after().tables()[index];
         let check = |mut found: Found, row: Row<'r>| {
-            if let Err(error) = self.check(index, row, scope, &mut found) {
+            if let Err(error) = row.with_whole(|record| self.check(index, (row, record), scope, &mut found)) {
                 found.add(format!("references cannot be read: {error}"), key_of(table, row));
             }
             found
@@ -126,9 +126,15 @@ impl<'c> Search<'c> {
         rows.fold(Found::default, check).reduce(Found::default, Found::and)
     }
 
-    fn check(&self, index: usize, row: Row<'_>, scope: Scope, found: &mut Found) -> Result<(), WireError> {
+    fn check(
+        &self,
+        index: usize,
+        (row, record): (Row<'_>, StructReader<'_>),
+        scope: Scope,
+        found: &mut Found,
+    ) -> Result<(), WireError> {
         let after = self.candidate.after();
-        self.plans[index].visit(after.schema(), row.reader(), &mut |held, key| {
+        self.plans[index].visit(after.schema(), record, &mut |held, key| {
             let target = &after.tables()[held.target.0 as usize];
             let hash = KeyPlan::hash(after.seed(), key);
             let is_removed = self.removed[held.target.0 as usize].contains(&hash);
@@ -155,7 +161,7 @@ fn removed_keys(candidate: &Candidate<'_>, index: usize) -> HashSet<KeyHash> {
     let keys = candidate.after().tables()[index].keys();
     let seed = candidate.after().seed();
     let removed = candidate.par_removed(index).filter_map(|record| record.before());
-    removed.filter_map(|row| keys.hash_of(seed, row.reader()).ok()).collect()
+    removed.filter_map(|row| row.with_key(|record| keys.hash_of(seed, record)).ok()).collect()
 }
 
 /// The problems of one type, each with the records that have it.

@@ -63,7 +63,8 @@ fn removed_keys(candidate: &Candidate<'_>, after: &Table) -> Option<u64> {
     }
     let is_removed = |key: &mut Vec<u8>, row: Row<'_>| {
         key.clear();
-        before.keys().write_bytes(row.reader(), key).is_ok() && after.get_bytes(key).is_none()
+        row.with_key(|record| before.keys().write_bytes(record, key)).is_ok()
+            && after.get_bytes(key).is_none()
     };
     let by_lookups = || before.par_rows().map_init(Vec::new, is_removed).map(u64::from).sum();
     Some(candidate.removed_count(name).unwrap_or_else(by_lookups))

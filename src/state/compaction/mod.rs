@@ -10,6 +10,7 @@ mod error;
 mod thresholds;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 pub use error::CompactionError;
 pub use thresholds::CompactionThresholds;
@@ -71,7 +72,7 @@ impl Compaction {
             let compacted = match kind {
                 CompactionKind::Levels => Ok(table.with_merged_levels()),
                 CompactionKind::Base => {
-                    table.with_new_base(state.form_of_new_base(table, segments), segments, &stopped)
+                    table.with_new_base(state.form_of_new_base(table), segments, &stopped)
                 }
                 CompactionKind::Changes => table.with_merged_changes(segments, state.version()),
             };
@@ -162,19 +163,9 @@ impl CompactedTable {
 
 impl State {
     /// Chooses the form in which a compaction stores `table`. A consumer of packed rows packs a plain base afterwards.
-    fn form_of_new_base(&self, table: &Table, segments: &SegmentStore) -> StoredForm {
-        let is_packed = self.snapshot.omits_plain_rows && table.packs_changes();
-        let Some(directory) = segments.state_directory().filter(|_| is_packed) else {
-            return StoredForm::Plain;
-        };
-        let plain_bytes = table.base.shards().iter().map(|shard| shard.records.plain_bytes()).sum();
-        if table.searches.call_for_plain_rows()
-            && table.expect_room_for_plain_rows(plain_bytes, directory).is_ok()
-        {
-            StoredForm::Both
-        } else {
-            StoredForm::Packed
-        }
+    fn form_of_new_base(&self, table: &Table) -> StoredForm {
+        let is_packed = table.packs_changes() || table.base.wants_packing.load(Relaxed);
+        if is_packed && self.snapshot.omits_plain_rows { StoredForm::Packed } else { StoredForm::Plain }
     }
 }
 

@@ -40,8 +40,6 @@ pub(crate) struct BaseEncoder<'e> {
 pub(in crate::state) enum StoredForm {
     Plain,
     Packed,
-    /// Packed, with plain rows for searches.
-    Both,
 }
 
 /// The split of a base, and the average size of its shards.
@@ -162,7 +160,7 @@ impl BaseEncoder<'_> {
             }
             rows
         } else {
-            encoder.add_packed_rows(&sections.rows, form == StoredForm::Both)?
+            encoder.add_packed_rows(&sections.rows)?
         };
         spares.put(sections.rows);
         Ok((rows, encoder.add_section(&sections.keys, SectionKind::Keys, shard, split.sharding)?))

@@ -40,7 +40,9 @@ impl TableEncoder<'_> {
     pub(crate) fn write_changes_since(&self, earlier: &Table) -> Result<Vec<Arc<Section>>, EncodeError> {
         let table = self.table;
         let change = table.changes_since(earlier)?;
-        let words = |position: u64| table.words_of(table.row(Position::of_word(position)).reader());
+        let words = |position: u64| {
+            table.row(Position::of_word(position)).with_whole(|record| table.words_of(record))
+        };
         // The sections of a partial table divide its part.
         let place = |hash: &u64| table.range().stretch(KeyHash(*hash));
         let written = change.written().par_iter();

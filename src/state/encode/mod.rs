@@ -90,7 +90,7 @@ pub(crate) fn put_row(table: &Table, position: Position, row: PutRow<'_>) -> Res
     }
     MESSAGE.with_borrow_mut(|message| {
         message.clear();
-        gather(table.row(position).reader(), message)?;
+        table.row(position).with_whole(|record| gather(record, message))?;
         row(message)
     })
 }

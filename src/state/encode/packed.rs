@@ -40,22 +40,14 @@ impl TableEncoder<'_> {
     }
 
     /// Adds the packed form of a framed rows section to the segment store, unless the shard stays plain.
-    pub(super) fn add_packed_rows(
-        &self,
-        framed: &[u64],
-        keeps_plain: bool,
-    ) -> Result<Arc<Section>, EncodeError> {
+    pub(super) fn add_packed_rows(&self, framed: &[u64]) -> Result<Arc<Section>, EncodeError> {
         let (name, plain) = (self.table.name(), &framed[1..]);
         let is_empty = ShardRows::open(plain)?.rows.is_empty();
         let packed = if is_empty { None } else { store_packed(name, plain, self.segments)? };
         let Some(packed) = packed else { return Ok(Section::store(framed, self.segments)?) };
         // The packer has compared each row with the plain one, and opening the base verifies the slots.
         let packed = Arc::new(packed.with_fingerprint_of(plain, TypeId::of(name)));
-        let rows = PublishedRows::open(packed, Some(size_of_val(framed) as u64), self.segments)?;
-        if keeps_plain && !rows.reuse_plain()? {
-            rows.store_plain(framed)?;
-        }
-        Ok(rows.into_packed())
+        Ok(PublishedRows::open(packed, Some(size_of_val(framed) as u64), self.segments)?.into_packed())
     }
 
     /// Packs the rows section with the message `plain`. Returns `None` if it stays plain.

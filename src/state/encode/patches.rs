@@ -12,11 +12,27 @@ use crate::format::sections::sharding::Sharding;
 use crate::format::{SectionId, SectionKind};
 use crate::identifiers::{KeyHash, TypeId};
 use crate::state::{ExpandError, Expansion, Position, Section};
-use crate::wire::{StructReader, touch};
+use crate::wire::{StructReader, WireError, gather, touch};
 use crate::workers::{map_few_at_once, threads_for};
 
 /// The least number of old rows that one task looks up.
 const LOOKUPS_AT_ONCE: usize = 512;
+
+/// A record before its patch.
+enum OldRow<'t> {
+    Plain(StructReader<'t>),
+    /// The canonical message of a packed row.
+    Unpacked(Vec<u64>),
+}
+
+impl OldRow<'_> {
+    fn reader(&self) -> Result<StructReader<'_>, WireError> {
+        match self {
+            Self::Plain(record) => Ok(*record),
+            Self::Unpacked(message) => StructReader::root(message),
+        }
+    }
+}
 
 impl TableEncoder<'_> {
     /// Writes a change as patches, in the parts that its changes sections would have, and expands them as a consumer will.
@@ -33,7 +49,8 @@ impl TableEncoder<'_> {
     ) -> Result<Option<Vec<Expansion>>, EncodeError> {
         let root = |record: &R| StructReader::root(message(record));
         let bytes = |record: &R| bytes_of(root(record).and_then(|root| self.table.words_of(root)));
-        let old_bytes = |old: &Position| bytes_of(self.table.words_of(self.table.row(*old).reader()));
+        let old_bytes =
+            |old: &Position| bytes_of(self.table.row(*old).with_whole(|old| self.table.words_of(old)));
         let forward = self.change_sharding(change, bytes);
         let backward = reverse.map(|reverse| self.change_sharding(reverse, old_bytes));
         let parts = backward.filter(|backward| backward.shards() > forward.shards()).unwrap_or(forward);
@@ -50,25 +67,38 @@ impl TableEncoder<'_> {
         let Some(largest) = memory.try_reduce(|| 0, |left, right| Some(left.max(right))) else {
             return Ok(None);
         };
-        let old = |hash: KeyHash| {
-            let row = self.table.locate_hash(hash).expect("an updated or removed record exists").1.reader();
-            std::hint::black_box(touch(row));
-            row
-        };
         let expansions = map_few_at_once(&by_part, threads_for(largest), |&(part, (written, removed))| {
-            let written = written.par_iter().map(|written| {
-                let (hash, new) = (written.hash, Some(root(&written.record)?));
-                Ok(Patch { hash, old: (!written.added).then(|| old(hash)), new })
-            });
-            let removed =
-                removed.par_iter().map(|hash| Ok(Patch { hash: *hash, old: Some(old(*hash)), new: None }));
-            let patches = written
-                .chain(removed)
+            let updated = written.par_iter().map(|written| (!written.added).then_some(written.hash));
+            let old_rows = updated
+                .chain(removed.par_iter().copied().map(Some))
                 .with_min_len(LOOKUPS_AT_ONCE)
+                .map(|hash| hash.map(|hash| self.old_row(hash)).transpose())
                 .collect::<Result<Vec<_>, SectionError>>()?;
+            let written = written.iter().map(|written| (written.hash, Some(&written.record)));
+            let changes = written.chain(removed.iter().map(|hash| (*hash, None)));
+            let patches = changes.zip(&old_rows).map(|((hash, new), old)| {
+                Ok(Patch {
+                    hash,
+                    old: old.as_ref().map(OldRow::reader).transpose()?,
+                    new: new.map(root).transpose()?,
+                })
+            });
+            let patches = patches.collect::<Result<Vec<_>, SectionError>>()?;
             self.add_patches(&patches, part, parts)
         });
         expansions.map(Some)
+    }
+
+    /// Finds the record that a patch updates or removes.
+    fn old_row(&self, hash: KeyHash) -> Result<OldRow<'_>, SectionError> {
+        let (_, row) = self.table.locate_hash(hash).expect("an updated or removed record exists");
+        if row.lacks_plain_form() {
+            let mut message = Vec::new();
+            row.with_record(|record| gather(record, &mut message))?;
+            return Ok(OldRow::Unpacked(message));
+        }
+        std::hint::black_box(touch(row.reader()));
+        Ok(OldRow::Plain(row.reader()))
     }
 
     /// Adds one part to the blob, and its expansion to the segment store.

@@ -11,13 +11,11 @@ mod keys;
 mod packing;
 mod published;
 mod reader;
-mod reopen;
-mod searches;
+mod unpacking;
 
 use std::collections::HashSet;
 use std::sync::Arc;
-
-use tokio::sync::Notify;
+use std::sync::atomic::Ordering::Relaxed;
 
 pub use buffer::RowBuffer;
 pub(super) use buffer::with_buffer;
@@ -27,9 +25,9 @@ use columns::Columns;
 pub(super) use deferred::SnapshotFacts;
 pub(super) use keys::KeptBytes;
 pub(super) use packing::store_packed;
-pub(crate) use published::PublishedRows;
+pub(crate) use published::{PublishedRows, RowWatchers};
 pub use reader::TableReader;
-pub(super) use searches::Searches;
+pub(crate) use unpacking::{UnpackError, unpack_all};
 
 use super::base::Shard;
 use super::{Row, Section, State, Table};
@@ -170,6 +168,13 @@ impl<'s> Row<'s> {
         if self.lacks_plain_form() { self.with_unpacked(wanted, read) } else { read(self.reader()) }
     }
 
+    /// As [`Row::with_scanned`], for the whole record.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn with_whole<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+        self.with_scanned(&Wanted::ALL, read)
+    }
+
     /// Passes a record to `read` that has at least the key.
     #[doc(hidden)]
     #[inline(always)]
@@ -196,6 +201,13 @@ impl<'s> Row<'s> {
 }
 
 impl Table {
+    /// Tells whether reading all rows in place would first unpack shards.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn lacks_plain_rows(&self) -> bool {
+        self.published_shards().any(|published| published.plain_if_present().is_none())
+    }
+
     /// Iterates over the shards whose packed rows came first.
     fn published_shards(&self) -> impl Iterator<Item = &PublishedRows> {
         self.base.shards().iter().filter_map(|shard| shard.records.published.as_deref())
@@ -241,11 +253,18 @@ impl State {
         self.has_failed_check() || shards.any(PublishedRows::has_wrong_hash)
     }
 
-    /// Lets a packed file that turns out to be damaged wake `repairer`.
-    pub(crate) fn report_damage_to(&self, repairer: &Arc<Notify>) {
+    /// Lets the packed shards tell `watchers` of a damaged file, and of a call that borrows a plain row.
+    pub(crate) fn report_to(&self, watchers: &RowWatchers) {
         for published in self.tables.iter().flat_map(|table| table.published_shards()) {
-            published.report_damage_to(repairer);
+            published.report_to(watchers);
         }
+    }
+
+    /// Returns the plain rows of the tables that were scanned since the last call.
+    pub(crate) fn take_scanned_rows(&self) -> Vec<&Segment> {
+        let scanned = self.tables.iter().filter(|table| table.was_scanned.swap(false, Relaxed));
+        let shards = scanned.flat_map(|table| table.base.shards());
+        shards.filter_map(|shard| Some(&**shard.records.section_if_present()?.segment())).collect()
     }
 
     /// Iterates over the segments that lookups and refreshes read.

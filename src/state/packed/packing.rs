@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use super::{Columns, Packed};
 use crate::cache::{CacheError, SectionName, SectionWriter, SegmentStore, packing_recipe};
-use crate::format::sections::packed::{FORMAT, PackError, PackedRows, Wanted, pack};
+use crate::format::sections::packed::{FORMAT, PackError, PackedRows, Wanted, pack, pack_to_words};
 use crate::state::records::Records;
 use crate::state::{Section, State, Table};
 
@@ -47,6 +47,12 @@ impl State {
             records.release_if_packed();
         }
         Ok(())
+    }
+
+    /// Lets the plain shards stay plain. The next compaction packs their records, if it writes no plain rows.
+    pub(crate) fn skip_packing(&self) {
+        self.want_packing();
+        self.unpacked().for_each(|(_, records)| _ = records.packing.set(None));
     }
 
     fn want_packing(&self) {
@@ -110,7 +116,7 @@ impl Table {
     }
 
     /// Returns false if `section` is no packed form of `records`.
-    pub(super) fn attach(&self, records: &Records, section: Arc<Section>) -> bool {
+    fn attach(&self, records: &Records, section: Arc<Section>) -> bool {
         let fits = |rows: &PackedRows| rows.len() == records.len() && rows.width() == records.width();
         let Some(rows) = PackedRows::open(Arc::clone(section.segment())).ok().filter(fits) else {
             return false;
@@ -127,21 +133,43 @@ pub(in crate::state) fn store_packed(
     plain: &[u64],
     segments: &SegmentStore,
 ) -> Result<Option<Section>, CacheError> {
-    let mut pieces = Pieces { writer: segments.create(size_of_val(plain) as u64 / 2)?, piece: Vec::new() };
-    match pack(plain, &mut pieces) {
-        Ok(head) => {
-            let written = pieces.flush().and_then(|()| pieces.writer.overwrite_start(&head));
-            written.map_err(CacheError::of_section)?;
-            let (segment, seal) = pieces.writer.finish(None)?.split();
-            let name = seal.name().unwrap_or_else(|| SectionName::of(segment.section_bytes()));
-            seal.seal_if_possible();
-            Ok(Some(Section::new(name, segment)))
-        }
+    let stored = if segments.state_directory().is_some() {
+        pack_to_file(plain, segments)?
+    } else {
+        pack_to_heap(plain, segments)?
+    };
+    match stored {
+        Ok(section) => Ok(Some(section)),
         Err(PackError::StaysPlain(reason)) => {
             tracing::info!(%reason, "a shard of type {type_name} stays plain");
             Ok(None)
         }
         Err(PackError::Write(error)) => Err(CacheError::of_section(error)),
+    }
+}
+
+fn pack_to_file(plain: &[u64], segments: &SegmentStore) -> Result<Result<Section, PackError>, CacheError> {
+    let mut pieces = Pieces { writer: segments.create(size_of_val(plain) as u64 / 2)?, piece: Vec::new() };
+    let head = match pack(plain, &mut pieces) {
+        Ok(head) => head,
+        Err(error) => return Ok(Err(error)),
+    };
+    let written = pieces.flush().and_then(|()| pieces.writer.overwrite_start(&head));
+    written.map_err(CacheError::of_section)?;
+    let (segment, seal) = pieces.writer.finish(None)?.split();
+    let name = seal.name().unwrap_or_else(|| SectionName::of(segment.section_bytes()));
+    seal.seal_if_possible();
+    Ok(Ok(Section::new(name, segment)))
+}
+
+/// A section on the heap cannot grow, so its size must be known before it is stored.
+fn pack_to_heap(plain: &[u64], segments: &SegmentStore) -> Result<Result<Section, PackError>, CacheError> {
+    match pack_to_words(plain) {
+        Ok(framed) => {
+            let (name, segment) = segments.store(bytemuck::cast_slice(&framed))?;
+            Ok(Ok(Section::new(name, segment)))
+        }
+        Err(error) => Ok(Err(error)),
     }
 }
 

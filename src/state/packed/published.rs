@@ -15,6 +15,7 @@ use crate::format::sections::packed::{PackedRows, PlainSection};
 use crate::format::sections::shard::{ShardRecords, ShardRows};
 use crate::segment::Segment;
 use crate::state::Section;
+use crate::state::plain_reads::PlainReads;
 use crate::state::records::PlainRows;
 use crate::state::section::Form;
 
@@ -38,8 +39,16 @@ pub(crate) struct PublishedRows {
     on_heap: OnceLock<PlainRows>,
     has_unreadable_row: AtomicBool,
     has_wrong_hash: AtomicBool,
+    watchers: OnceLock<RowWatchers>,
+}
+
+/// The tasks of a consumer that wait for news of its packed shards.
+#[derive(Clone, Debug)]
+pub(crate) struct RowWatchers {
     /// Wakes the task that replaces a damaged state.
-    repairer: OnceLock<Arc<Notify>>,
+    pub(crate) repairer: Arc<Notify>,
+    /// Set if the consumer switches to plain rows when its program borrows a record.
+    pub(crate) plain_reads: Option<Arc<PlainReads>>,
 }
 
 // Programs read rows within `catch_unwind`. A panic while unpacking leaves at most a temporary file.
@@ -74,18 +83,17 @@ impl PublishedRows {
             on_heap: OnceLock::new(),
             has_unreadable_row: AtomicBool::new(false),
             has_wrong_hash: AtomicBool::new(false),
-            repairer: OnceLock::new(),
+            watchers: OnceLock::new(),
         })
     }
 
-    /// Opens the same packed rows again, without their plain form.
-    pub(super) fn without_plain_rows(&self) -> Result<Self, SectionError> {
-        let reopened = Self::open(Arc::clone(&self.packed), self.plain_bytes, &self.segments)?;
-        Ok(Self { repairer: self.repairer.clone(), ..reopened })
+    pub(super) fn report_to(&self, watchers: &RowWatchers) {
+        self.watchers.get_or_init(|| watchers.clone());
     }
 
-    pub(super) fn report_damage_to(&self, repairer: &Arc<Notify>) {
-        self.repairer.get_or_init(|| Arc::clone(repairer));
+    /// Returns `None` in the child of a fork, which has no tasks.
+    fn watchers(&self) -> Option<&RowWatchers> {
+        self.watchers.get().filter(|_| self.process == std::process::id())
     }
 
     /// Returns the plain form of the packed rows `name`, if a process of the host has unpacked and verified them.
@@ -134,7 +142,7 @@ impl PublishedRows {
     }
 
     /// Stores `framed`, which must be the plain form of these rows.
-    pub(in crate::state) fn store_plain(&self, framed: &[u64]) -> Result<(), CacheError> {
+    fn store_plain(&self, framed: &[u64]) -> Result<(), CacheError> {
         let (name, segment, seal) = self.segments.store_unsealed(bytemuck::cast_slice(framed))?;
         self.segments.note_derived(unpacking_recipe(self.packed.name()), name);
         self.keep(Unpacked { rows: open_own(Section::new(name, segment)), seal: Some(seal) });
@@ -157,8 +165,8 @@ impl PublishedRows {
             let section = self.packed.name();
             tracing::error!(%section, "packed rows in the state directory are damaged, and will be loaded anew");
             self.has_wrong_hash.store(true, Ordering::Release);
-            if let Some(repairer) = self.repairer.get().filter(|_| self.process == std::process::id()) {
-                repairer.notify_one();
+            if let Some(watchers) = self.watchers() {
+                watchers.repairer.notify_one();
             }
         }
         !self.has_wrong_hash()
@@ -186,7 +194,7 @@ impl PublishedRows {
     }
 
     /// Returns the rows section for a state with only plain rows.
-    pub(crate) fn into_plain(self) -> Arc<Section> {
+    pub(crate) fn to_plain(&self) -> Arc<Section> {
         self.plain().section.with_form(Form::UnpackedFrom(self.packed.name()))
     }
 
@@ -235,14 +243,22 @@ impl PublishedRows {
 
     #[cold]
     fn unpack_now(&self) -> Option<&PlainRows> {
+        if let Some(plain_reads) = self.watchers().and_then(|watchers| watchers.plain_reads.as_ref()) {
+            plain_reads.report_borrowed_row();
+        }
         if self.on_heap.get().is_none()
             && !self.has_wrong_hash()
             && self.process == std::process::id()
             && let Err(error) = self.unpack()
         {
-            tracing::warn!(%error, "a scan needs plain rows that cannot be stored, so they stay on the heap");
+            tracing::warn!(%error, "the program reads plain rows that cannot be stored, so they stay on the heap");
         }
         self.plain_if_present().or_else(|| (!self.has_wrong_hash()).then(|| self.plain_on_heap()))
+    }
+
+    /// Unpacks the rows to the heap for one use. The shard does not keep them.
+    pub(in crate::state) fn temporary_plain(&self) -> Arc<Section> {
+        Arc::new(on_heap(&self.plain_section().framed))
     }
 
     fn plain_on_heap(&self) -> &PlainRows {

@@ -208,7 +208,7 @@ impl Rows<'_> {
             return Ok(None);
         };
         let mut json = Vec::new();
-        printer.print(*structure, row.reader(), &mut json)?;
+        row.with_whole(|record| printer.print(*structure, record, &mut json))?;
         Ok(Some(json))
     }
 

@@ -92,7 +92,8 @@ impl<'t> RecordEncoder<'t> {
         table.keys().write_bytes(self.builder.reader(), &mut key).map_err(refused)?;
         let Some(row) = table.get_bytes(&key) else { return Ok(None) };
         let printer = self.target.printer.get_or_init(|| JsonPrinter::new(self.target.schema()));
-        printer.print(self.target.record_type.structure, row.reader(), &mut json).map_err(refused)?;
+        row.with_whole(|record| printer.print(self.target.record_type.structure, record, &mut json))
+            .map_err(refused)?;
         if json.len() > MAX_LINE {
             return Err(invalid(format!(
                 "the stored record has more than {MAX_LINE} bytes of JSON: replace it as a whole"

@@ -128,7 +128,7 @@ impl MaxFieldChange {
         }
         let newer = Excerpt::new(after.schema(), table, &[field])?;
         let (mut changed, mut kept) = (Offenders::new(), table.len());
-        let (mut key, mut old_values, mut new_values) = (Vec::new(), Vec::new(), Vec::new());
+        let mut key = Vec::new();
         let has_same_schema = before.schema() == after.schema();
         for record in candidate.changes(table.name()) {
             let Some(new) = record.after() else { continue };
@@ -146,12 +146,8 @@ impl MaxFieldChange {
                 ))
             };
             let is_same = if (has_same_schema || record.before().is_some()) && !reader.has_structs {
-                old_values.clear();
-                new_values.clear();
-                reader.read(old, &mut old_values)?;
-                reader.read(new, &mut new_values)?;
                 // A new label respells values, and JSON is stored as it came.
-                old_values == new_values
+                reader.has_same_values([old, new])?
                     || label.is_some() && reader.value_type == Type::Text && has_same_json()?
             } else {
                 has_same_json()?
@@ -183,7 +179,7 @@ impl MaxFieldChange {
 /// Finds the record of `other` that has the key of a row of `table`. `key` is overwritten.
 fn with_key_of<'o>(row: Row<'_>, table: &Table, other: &'o Table, key: &mut Vec<u8>) -> Option<Row<'o>> {
     key.clear();
-    table.keys().write_bytes(row.reader(), key).ok()?;
+    row.with_key(|record| table.keys().write_bytes(record, key)).ok()?;
     other.get_bytes(key)
 }
 

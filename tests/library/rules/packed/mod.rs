@@ -1,11 +1,12 @@
 //! Consumers of packed rows: their answers, their files and their memory.
 
 mod files;
-mod full_disk;
+mod in_memory;
 mod memory;
 mod restarts;
 mod snapshots;
 mod without_plain_rows;
+mod writers;
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -64,17 +64,15 @@ async fn a_scan_of_plain_rows_unpacks_them_itself() {
     assert!(site.is_sealed());
 }
 
-#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn all_other_consumers_are_checked_at_their_start_and_rust_keeps_choosing() {
     type Choice<'c> = &'c dyn Fn(&Site) -> ConsumerBuilder;
-    let in_memory = tempfile::tempdir_in("/dev/shm").unwrap();
     let choices: [(Choice<'_>, bool); 7] = [
         (&|site| site.fixture.quiet_consumer().memory(site.fixture.mapped()), false),
         (&Site::builder, true),
         (&|site| site.front_end().packed(false), false),
-        (&|site| site.front_end().memory(Memory::Heap), false),
-        (&|site| site.front_end().memory(Memory::Mapped(Some(in_memory.path().into()))), false),
+        (&|site| site.front_end().memory(Memory::Heap), true),
+        (&|site| site.front_end().unpacks_checked_lookups(), true),
         (&|site| site.front_end().part(0, 1, ["City"]), true),
         // This part is cut from a wider shard, and then packed by the host.
         (&|site| site.front_end().part(1, 4, ["City"]), true),

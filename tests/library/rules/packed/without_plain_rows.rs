@@ -1,4 +1,4 @@
-//! Hosts that have only the packed form of their rows, until they keep searching.
+//! Hosts that have only the packed form of their rows.
 
 use std::fs;
 use std::os::unix::fs::{FileExt, PermissionsExt};
@@ -9,6 +9,7 @@ use std::time::Duration;
 use hollowcast::Consumer;
 use hollowcast::consumer::ConsumerBuilder;
 use hollowcast::state::{CompactionThresholds, IndexDefinition, RowBuffer};
+use hollowcast::tools::TypeStats;
 use tokio::time::sleep;
 
 use super::{Site, name, river_key};
@@ -17,20 +18,20 @@ use crate::rules::store::Answer;
 use crate::support::cities::cities;
 use crate::support::packing::packed;
 
-pub(super) const MOMENT: Duration = Duration::from_secs(1);
+const MOMENT: Duration = Duration::from_secs(1);
 
 pub(super) fn has_packed_rows(path: &Path) -> bool {
     fs::read(path).unwrap()[8..].starts_with(&[0, 0, 0, 0, 4, 0, 0, 0])
 }
 
 impl Site {
-    fn compacting(&self) -> ConsumerBuilder {
+    pub(super) fn compacting(&self) -> ConsumerBuilder {
         self.front_end()
             .compaction(CompactionThresholds { base_records: 0, ..CompactionThresholds::default() })
     }
 
     /// Publishes a change after which `consumer` writes a new base of the cities.
-    async fn cause_new_base(&mut self, turn: u32, consumer: &Consumer) {
+    pub(super) async fn cause_new_base(&mut self, turn: u32, consumer: &Consumer) {
         self.change(turn, 100..160, false).await;
         consumer.refresh().await.unwrap();
         sleep(MOMENT).await;
@@ -39,7 +40,7 @@ impl Site {
     }
 
     /// Lets all rows begin beyond their section, without a trace in the times of the files.
-    fn damage_packed_files(&self) {
+    pub(super) fn damage_packed_files(&self) {
         for path in self.sections().iter().filter(|path| has_packed_rows(path)) {
             let bytes = fs::read(path).unwrap();
             let half = |at: usize| u32::from_le_bytes(bytes[4 * at..][..4].try_into().unwrap());
@@ -51,17 +52,6 @@ impl Site {
             file.set_modified(modified).unwrap();
         }
     }
-}
-
-/// Searches the cities, and tells whether they have plain rows a moment later.
-pub(super) async fn search(consumer: &Consumer) -> bool {
-    consumer.read().table("City").unwrap().note_search();
-    sleep(MOMENT).await;
-    has_plain_rows(consumer)
-}
-
-pub(super) fn has_plain_rows(consumer: &Consumer) -> bool {
-    !consumer.read().table("City").unwrap().lacks_plain_rows()
 }
 
 #[tokio::test(start_paused = true)]
@@ -80,22 +70,14 @@ async fn compactions_indexes_and_restarts_write_no_plain_rows() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_table_has_plain_rows_as_long_as_it_is_searched() {
+async fn the_sizes_of_fields_are_measured_without_leaving_plain_rows() {
     let mut site = Site::packed(300).await;
-    let (consumer, other) =
-        (site.compacting().start().await.unwrap(), site.front_end().start().await.unwrap());
-    for process in [&consumer, &other] {
-        assert_eq!([search(process).await, search(process).await], [false, true]);
-        assert_eq!((site.plain_files(), site.is_sealed()), (1, true));
-    }
-    site.cause_new_base(1, &consumer).await;
-    assert!(has_plain_rows(&consumer));
-    let state = consumer.state();
-    let mut plain = state.table("City").unwrap().rows().map(|row| row.reader());
-    assert!(plain.all(|city| city.text(0).unwrap().unwrap() == site.cities[&city.u32(0)]));
-    sleep(Duration::from_secs(12 * 60)).await;
-    site.cause_new_base(2, &consumer).await;
-    assert!(!has_plain_rows(&consumer));
+    site.change(1, 10..20, false).await;
+    let state = site.front_end().start().await.unwrap().state();
+    let measured = TypeStats::of_state(&state).unwrap();
+    assert_eq!(site.plain_files(), 0);
+    let of_plain_rows = TypeStats::of_state(&site.fixture.consumer().await.read()).unwrap();
+    assert_eq!(format!("{measured:?}"), format!("{of_plain_rows:?}"));
 }
 
 #[tokio::test(start_paused = true)]
@@ -122,13 +104,12 @@ async fn no_plain_rows_are_derived_from_a_damaged_file() {
     let consumer = packed(site.front_end().start().await.unwrap()).await;
     site.damage_packed_files();
     let damaged = consumer.state();
-    assert_eq!([search(&consumer).await, search(&consumer).await], [false, false]);
-    assert!(!damaged.is_intact() && damaged.table("City").unwrap().lacks_plain_rows());
     for row in damaged.table("River").unwrap().rows() {
         let expected = row.reader().undamaged().err().unwrap().to_string();
         let error = damaged.records("River").unwrap().key(row).err().unwrap();
         assert_eq!(error.to_string(), expected);
     }
+    assert!(!damaged.is_intact() && damaged.table("River").unwrap().lacks_plain_rows());
     assert_eq!(cities(&site.builder().packed(false).start().await.unwrap().read()), site.cities);
 }
 

@@ -1,0 +1,53 @@
+//! Switches a consumer from packed to plain rows, because its program has borrowed a record.
+//!
+//! Until the switch, each borrowing call unpacks the shard that it needs. Afterwards, every version has plain rows
+//! before it is served.
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+
+use super::Shared;
+use super::follower::with_room;
+use super::listener::Compacted;
+use super::packing::Packer;
+use crate::error::Result;
+use crate::loader::{COMPACTION_RETRY, catch_panic};
+use crate::workers;
+
+impl Shared {
+    /// Tries to switch until it succeeds.
+    pub(super) fn switch_to_plain_rows<'a>(&'a self, packer: &'a Packer) -> BoxFuture<'a, ()> {
+        async move {
+            loop {
+                let turn = self.compactor.turn.lock().await;
+                let switch = || catch_panic(self.try_switch(packer).boxed());
+                let Err(error) = with_room(&self.follower, &self.reaper, switch).await else { return };
+                drop(turn);
+                tracing::warn!(%error, "cannot switch to plain rows yet; calls that borrow a record may be slow");
+                self.environment.clock.sleep(COMPACTION_RETRY).await;
+            }
+        }
+        .boxed()
+    }
+
+    /// The caller has the turn of the compactor.
+    async fn try_switch(&self, packer: &Packer) -> Result<()> {
+        let (started, packed) = (self.environment.clock.monotonic(), self.state.load_full());
+        let types = packed.packed_types();
+        // Refreshes continue while the rows are written, and wait only until the result is opened again.
+        let plain = self.compactor.loader.unpack(packed).await?;
+        workers::run(move || plain.needed_segments().for_each(|segment| _ = segment.prefault())).await;
+        let mut follower = self.follower.lock().await;
+        follower.switch_to_plain_rows().await?;
+        packer.retire();
+        self.show(&follower);
+        // Programs that keep the current state fetch it again after a compaction.
+        if !types.is_empty() {
+            let (version, elapsed) =
+                (self.state.load().version(), self.environment.clock.monotonic().saturating_sub(started));
+            let compacted = Compacted { version, types, elapsed };
+            self.listeners.tell(|listener| listener.compacted(&compacted));
+        }
+        Ok(())
+    }
+}
