@@ -275,6 +275,11 @@ fn state_directories_of_packed_snapshots_start_without_their_store() {
     start_without_the_store("packed-state.tar.gz", "packed", products_without_price(2).len());
 }
 
+#[test]
+fn check_notes_let_a_state_directory_without_seals_start_without_its_store() {
+    start_without_the_store("unchecked-state.tar.gz", "packed", products_without_price(2).len());
+}
+
 fn start_without_the_store(archive: &str, dataset: &str, records: usize) {
     let releases = fs::read_dir(RELEASED).unwrap().map(|release| release.unwrap().path());
     let archives: Vec<_> =

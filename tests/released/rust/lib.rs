@@ -20,3 +20,6 @@ mod release_eea94230;
 #[rustfmt::skip]
 #[path = "../eea94230/hidden.rs"]
 mod hidden_eea94230;
+#[rustfmt::skip]
+#[path = "../4829b6dd/api.rs"]
+mod release_4829b6dd;
