@@ -135,7 +135,10 @@ impl Kind {
     }
 
     fn check(self, asked: Asked<'_>) -> Mapped {
-        let is_nan = |bound| matches!(bound, Bound::Included(Amount::Float(end)) | Bound::Excluded(Amount::Float(end)) if end.is_nan());
+        let is_nan = |bound: Bound<Amount>| match bound {
+            Bound::Included(end) | Bound::Excluded(end) => end.compare(end).is_none(),
+            Bound::Unbounded => false,
+        };
         let found = match asked {
             Asked::Numbers(start, end) if is_nan(start) || is_nan(end) => "a range with NaN",
             Asked::Numbers(..) if !matches!(self, Self::Number { .. }) => "a range of numbers",

@@ -35,7 +35,7 @@ impl State {
     /// Iterates over the records whose `field` is within a range of numbers, or equals a string or a bool.
     ///
     /// This needs no index, and decodes only the matches. They come in no particular order. Of packed rows, the first
-    /// call for a field builds a column of one to four bytes a record, by which later calls test 64 records at a time.
+    /// call for a field builds a column of up to four bytes a record, by which later calls test 64 records at a time.
     ///
     /// - `field` is a field of `T` itself, by its name in the dataset. An enum without data is compared by the stored
     ///   name of its variant, and a date, a UUID or a decimal by its text, in any spelling.
@@ -53,7 +53,10 @@ impl State {
     ///
     /// # #[tokio::main]
     /// # async fn main() -> hollowcast::Result<()> {
-    /// let items = [Item { sku: 1, brand: Some("Acme".into()), price: 4.99 }, Item { sku: 2, brand: None, price: 12.5 }];
+    /// let items = [
+    ///     Item { sku: 1, brand: Some("Acme".into()), price: 4.99 },
+    ///     Item { sku: 2, brand: None, price: 12.5 },
+    /// ];
     /// let consumer = hollowcast::testing::consumer(&items).await?;
     /// let state = consumer.read();
     /// for item in state.all_where::<Item>("price", 10.0..20.0)? {

@@ -9,6 +9,14 @@ use crate::{Fixture, start_packed};
 
 thread_local! {
     static ALLOCATIONS: Cell<u64> = const { Cell::new(0) };
+    static ALLOCATED_BYTES: Cell<usize> = const { Cell::new(0) };
+}
+
+/// Returns the bytes that `work` allocates on this thread, even if it frees them.
+pub(crate) fn bytes_allocated_by(work: impl FnOnce()) -> usize {
+    let before = ALLOCATED_BYTES.get();
+    work();
+    ALLOCATED_BYTES.get() - before
 }
 
 struct Counting;
@@ -16,10 +24,11 @@ struct Counting;
 #[global_allocator]
 static COUNTING: Counting = Counting;
 
-// SAFETY: the system's allocator does all the work. Counting only changes a thread-local number.
+// SAFETY: the system's allocator does all the work. Counting only changes thread-local numbers.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let _ = ALLOCATIONS.try_with(|count| count.set(count.get() + 1));
+        let _ = ALLOCATED_BYTES.try_with(|bytes| bytes.set(bytes.get() + layout.size()));
         // SAFETY: the caller keeps the contract of this method.
         unsafe { System.alloc(layout) }
     }

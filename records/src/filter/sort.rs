@@ -99,7 +99,7 @@ impl Sort {
         self.0.iter().filter_map(|field| field.route.pointer())
     }
 
-    /// Returns values that compare as the records do. They are copies, because a packed record is gone after it was read.
+    /// Returns values that compare as the records do. They are copies, which outlive an unpacked record.
     pub(super) fn places(&self, record: StructReader<'_>) -> Vec<Place<'static>> {
         self.0.iter().map(|field| field.place(record).into_owned()).collect()
     }

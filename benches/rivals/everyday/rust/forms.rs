@@ -19,8 +19,9 @@ use crate::timing::{nanoseconds, rounds};
 use crate::words::Words;
 use crate::{Owned, Result};
 
-pub(crate) const HEADER: &str = "| dataset | work | default | plain snapshot | ratio | packed snapshot, unpacked | ratio |\n\
-                                 |---|---|--:|--:|--:|--:|--:|";
+pub(crate) const HEADER: &str = "\
+    | dataset | work | default | plain snapshot | ratio | packed snapshot, unpacked | ratio |\n\
+    |---|---|--:|--:|--:|--:|--:|";
 
 /// The form of the snapshot, and whether the consumer refuses packed rows. The first has the default settings.
 const FORMS: [(&str, bool); 3] = [("packed", false), ("plain", false), ("packed", true)];

@@ -8,6 +8,7 @@ use hollowcast::state::CompactionThresholds;
 use hollowcast::{ErrorKind, Record, Result};
 
 use super::{Padded, Random, count, ids_of, matching, padded, query, start_without_plain_rows};
+use crate::allocations::bytes_allocated_by;
 use crate::{Fixture, waiting};
 
 #[tokio::test]
@@ -32,6 +33,7 @@ async fn a_filter_builds_one_column_that_counts_as_resident() -> Result<()> {
 }
 
 #[tokio::test]
+#[allow(clippy::many_single_char_names, reason = "the fields are alike")]
 async fn the_columns_of_a_shard_take_at_most_a_quarter_of_its_size() -> Result<()> {
     #[derive(Record)]
     #[hollowcast(name = "Item")]
@@ -64,6 +66,20 @@ async fn the_columns_of_a_shard_take_at_most_a_quarter_of_its_size() -> Result<(
     assert!(one > 0 && sizes[5] <= budget && sizes[5] + one > budget && sizes[4] == sizes[5], "{sizes:?}");
     assert_eq!(count(&state, &["is_even=true"]), 1500);
     assert!((sizes[5] + 1..=budget).contains(&state.column_bytes()), "a smaller column still fits");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_field_that_gets_no_column_is_tried_only_once() -> Result<()> {
+    let fixture = Fixture::new();
+    fixture.publish_packed(&padded((0..2000).map(|id| f64::from(id).sqrt()))).await?;
+    let (consumer, _folder) = start_without_plain_rows(fixture.consumer()).await?;
+    let state = consumer.state();
+    let search = || assert_eq!(matching::<f64>(&state, "value", 1..2).unwrap(), [1, 2, 3]);
+    // A try collects the values of all records.
+    let (first, second) = (bytes_allocated_by(search), bytes_allocated_by(search));
+    assert!(first > 8 * 2000 && second < 2 * 2000, "{first}, then {second}");
+    assert_eq!(state.column_bytes(), 0);
     Ok(())
 }
 

@@ -3,11 +3,13 @@
 use std::ops::Bound::{Excluded, Included};
 use std::time::Duration;
 
-use hollowcast::record::Readable;
-use hollowcast::{ErrorKind, Record, Result, State};
+use hollowcast::consumer::Memory;
+use hollowcast::record::{FieldCondition, Readable};
+use hollowcast::{ErrorKind, Producer, Record, Result, Schema, State};
 use rust_decimal::Decimal;
+use serde_json::json;
 
-use super::{Padded, matching, padded, start_without_plain_rows};
+use super::{Padded, count, matching, padded, start_without_plain_rows};
 use crate::{Fixture, assert_refused};
 
 /// Runs `check` on plain and on packed records with these values. Returns whether it has built a column.
@@ -163,6 +165,74 @@ async fn a_struct_with_other_types_and_names_finds_what_it_reads() -> Result<()>
     assert_eq!(ids(&mut state.all_where("brand", "Acme")?), [1, 2]);
     assert_eq!(ids(&mut state.all_where("brand", "Bolt")?), [0; 0]);
     Ok(())
+}
+
+#[tokio::test]
+async fn the_enums_defaults_and_unions_of_a_compiled_schema_are_found() -> Result<()> {
+    #[derive(Record)]
+    struct All {
+        id: i16,
+        bool: bool,
+        int32: i32,
+        text: String,
+        kind: String,
+        first: Option<u32>,
+        second: Option<String>,
+    }
+    fn ids(state: &State, field: &str, condition: impl FieldCondition) -> Vec<i16> {
+        let mut ids: Vec<_> =
+            state.all_where::<All>(field, condition).unwrap().map(|it| it.unwrap().id).collect();
+        ids.sort_unstable();
+        ids
+    }
+    let mut records = [
+        json!({"id": 1, "first": 0}),
+        json!({"id": 2, "bool": false, "int32": 0, "text": "own", "kind": "narrow", "second": "two"}),
+        json!({"id": 3, "int32": 7, "kind": "endless", "first": 9}),
+    ];
+    records.iter_mut().for_each(|record| record["the sandbox"] = json!({"row": "A"}));
+    let schema = Schema::from_code_generator_request(
+        include_bytes!("../../../../cli/tests/schemas/everything.bin"),
+        &["All"],
+    )?;
+    let fixture = Fixture::new();
+    let producer = Producer::builder(&fixture.0, schema).memory(Memory::Heap).packed_snapshots(true);
+    let mut producer = Box::pin(producer.start()).await?;
+    Box::pin(producer.cycle(|writer| records.iter().try_for_each(|it| writer.add_serialized("All", it))))
+        .await?;
+    Box::pin(producer.stop()).await;
+
+    let plain = fixture.consumer().packed(false).start().await?;
+    let (packed, _folder) = start_without_plain_rows(fixture.consumer()).await?;
+    for state in [&plain.state(), &packed.state()] {
+        assert_eq!((ids(state, "bool", true), ids(state, "int32", -5..=0)), (vec![1, 3], vec![1, 2]));
+        assert_eq!((ids(state, "kind", "wide"), ids(state, "kind", "unknown")), (vec![1], vec![]));
+        assert_eq!((ids(state, "first", ..), ids(state, "second", "two")), (vec![1, 3], vec![2]));
+        assert_eq!(ids(state, "text", "by \"default\"\n"), [1, 3]);
+        let filters =
+            ["kind!=wide", "int32<0", "first=null", "second!=two", "text=null", "the sandbox.column=9"];
+        assert_eq!(filters.map(|filter| count(state, &[filter])), [2, 1, 1, 2, 0, 3]);
+    }
+    assert!(packed.read().column_bytes() > 0);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_struct_that_borrows_finds_packed_records() -> Result<()> {
+    let fixture = Fixture::new();
+    fixture.publish_packed(&padded(["tea", "coffee"].map(String::from))).await?;
+    let (consumer, _folder) = start_without_plain_rows(fixture.consumer()).await?;
+    let state = consumer.state();
+    let found = state.all_where::<Borrowing>("value", "coffee")?.collect::<Result<Vec<_>>>()?;
+    assert!(matches!(found[..], [Borrowing { id: 1, value: "coffee" }]));
+    Ok(())
+}
+
+#[derive(Record)]
+#[hollowcast(name = "Item")]
+struct Borrowing<'a> {
+    id: u32,
+    value: &'a str,
 }
 
 #[tokio::test]

@@ -216,7 +216,10 @@ impl Check<'_> {
                     let end = near(end, random);
                     random.pick(&[Included(end), Included(end), Excluded(end), Excluded(end), Unbounded])
                 });
-                let holds = |item: &Item| matches!(item.value(field), Some(Value::Number(own)) if (start, end).contains(&own));
+                let holds = |item: &Item| match item.value(field) {
+                    Some(Value::Number(own)) => (start, end).contains(&own),
+                    _ => false,
+                };
                 self.compare(
                     |state| state.all_where(field, (start, end))?.collect(),
                     holds,

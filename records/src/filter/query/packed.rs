@@ -18,7 +18,7 @@ use super::{CANDIDATES_PER_PART, Found, Query};
 use crate::filter::comparison::Comparison;
 use crate::filter::sort::{Place, compare_ties};
 
-/// The first field of a sort gets a column if at least one in so many rows of a part matches. Fewer are cheap to unpack.
+/// The first field of a sort gets a column if at least one in so many rows of a part matches.
 const SORTED_SHARE: u64 = 8;
 
 /// One run of a query.
