@@ -10,7 +10,7 @@ use std::{fs, io};
 
 use super::ServedState;
 use super::file::read;
-use crate::cache::{CacheError, StateDirectory, old_names, temporary};
+use crate::cache::{CacheError, SectionName, StateDirectory, old_names, temporary};
 use crate::identifiers::{ContentHash, DatasetId};
 use crate::schema::TypeFilter;
 
@@ -82,13 +82,20 @@ impl Records<'_> {
         for path in self.directory.served_state_paths_of(self.dataset)? {
             if let Some(state) = self.read(&path)
                 && is_obsolete(&state, self.provenance_of(&path))
-                && state.sections().any(|name| temporary::is_unlocked(&self.directory.segment_path(name)))
+                && state.sections().any(|name| self.is_unused(name))
             {
                 delete(&path)?;
                 has_deleted = true;
             }
         }
         Ok(has_deleted)
+    }
+
+    /// Tells whether no process maps a section. A record names packed rows even if its process maps their plain form.
+    fn is_unused(&self, name: SectionName) -> bool {
+        let path = |name| self.directory.segment_path(name);
+        let other_form = || self.directory.other_form(name).map(path).filter(|other| other.exists());
+        temporary::is_unlocked(&path(name)) && other_form().is_none_or(|other| temporary::is_unlocked(&other))
     }
 
     /// Adds the URL to the names of legacy records, while only one is possible. A file that cannot be moved stays usable.
