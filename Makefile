@@ -186,8 +186,8 @@ test-kubernetes: ## Try the chart on a node of its own, under load and with bad 
 test-compose: ## Try docker-compose.yml on a Docker engine of its own; needs root; see docs/internals/cluster.md
 	integration/cluster/trial.sh compose
 
-test-upgrade: ## Run producers, consumers and commands of an older commit beside today's
-	scripts/upgrade.sh
+test-upgrade: ## Run producers, consumers and commands of an older commit beside today's; RELEASES=4829b6dd chooses commits
+	scripts/upgrade.sh $(RELEASES)
 
 simulate: ## Run all parts under faults on simulated time, for REFRESHES=1000000; SEED=7 prints the trace of one run
 	HOLLOWCAST_SIMULATION_REFRESHES=$(or $(REFRESHES),1000000) $(if $(SEED),HOLLOWCAST_SIMULATION_SEED=$(SEED)) \

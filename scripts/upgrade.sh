@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the command lines of older commits, and runs each beside today's.
+# upgrade.sh [COMMIT...]: builds the command lines of older commits, and runs each beside today's.
+# Without arguments, it runs all that are listed below.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 work=$PWD/target/upgrade
@@ -28,15 +29,41 @@ beside() {
     HOLLOWCAST_OLDER=$older cargo test --locked --workspace --test cli upgrades:: -- --ignored "${skipped[@]/#/--skip=}"
 }
 
-# The first release, and the last commit that knows only log format 1.
-beside 3fb6ca2 before_rollouts since_packed refuse_packed
-beside eaf6615 since_rollouts since_packed refuse_packed
-# This release reads patches and checks signatures.
-beside 80de5a93 before_rollouts since_packed refuse_packed refuses_patches needs_a_repair
-# This one also obeys stored rules.
-beside d1417831 before_rollouts since_packed refuse_packed refuses_patches needs_a_repair its_versions_are_marked
-# Release 0.2.1.
-beside fccb3842 before_rollouts since_packed refuses_patches needs_a_repair its_versions_are_marked
-# Release 0.2.2 reads packed snapshots, knows omitted columns, and creates datasets with patches.
-beside eea94230 before_rollouts refuse_packed refuses_patches needs_a_repair its_versions_are_marked \
-    an_omission_outlasts keeps_whole_rows
+# Each line has a commit, and the tests that do not hold for it.
+releases=(
+    # The first release, and the last commit that knows only log format 1.
+    "3fb6ca2 before_rollouts since_packed refuse_packed"
+    "eaf6615 since_rollouts since_packed refuse_packed"
+    # This release reads patches and checks signatures.
+    "80de5a93 before_rollouts since_packed refuse_packed refuses_patches needs_a_repair"
+    # This one also obeys stored rules.
+    "d1417831 before_rollouts since_packed refuse_packed refuses_patches needs_a_repair its_versions_are_marked"
+    # Release 0.2.1.
+    "fccb3842 before_rollouts since_packed refuses_patches needs_a_repair its_versions_are_marked"
+)
+# Releases 0.2.2 and 0.2.3 read packed snapshots, know omitted columns, and create datasets with patches.
+outgrown="before_rollouts refuse_packed refuses_patches needs_a_repair its_versions_are_marked"
+outgrown+=" an_omission_outlasts keeps_whole_rows"
+releases+=("eea94230 $outgrown" "4829b6dd $outgrown")
+
+# line_of COMMIT: prints the line of a commit, whose hash may be shorter or longer than the listed one.
+line_of() {
+    local line listed
+    for line in "${releases[@]}"; do
+        listed=${line%% *}
+        if [[ $1 == "$listed"* || (${#1} -ge 7 && $listed == "$1"*) ]]; then echo "$line" && return; fi
+    done
+    echo "$1 is not among the tested commits; choose from: ${releases[*]%% *}" >&2
+    return 2
+}
+
+chosen=()
+for commit; do
+    line=$(line_of "$commit")
+    chosen+=("$line")
+done
+[ $# -gt 0 ] || chosen=("${releases[@]}")
+for line in "${chosen[@]}"; do
+    read -ra words <<<"$line"
+    beside "${words[@]}"
+done
