@@ -57,7 +57,7 @@ def publish(program: str, folder: Path, records: int, length: int, shared: int) 
         file.write("id,text\n")
         for number in range(records):
             file.write(f"{number},{('x' * shared + numbers.randbytes(length // 2 + 1).hex())[:length]}\n")
-    command = [program, "publish", str(folder / "texts"), str(source), "--type", "Note", "--key", "id"]
+    command = [program, "publish", str(folder / "texts"), str(source), "--type=Note", "--key=id", "--packed=false"]
     subprocess.run([*command, "--state-dir", str(folder / "state")], check=True, stdout=subprocess.DEVNULL)
     source.unlink()
 

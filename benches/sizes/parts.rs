@@ -21,6 +21,7 @@ pub(crate) async fn print_table(records: u32) -> Result<()> {
     let dataset = Dataset::open(folder.path().join("dataset"))?;
     let memory = |name: &str| Memory::Mapped(Some(folder.path().join(name)));
     let builder = Producer::builder(&dataset, Schema::of::<movie::Owned>()?).memory(memory("producer"));
+    let builder = builder.packed_snapshots(false);
     let mut producer = builder.parts(PARTS).start().await?;
     let first = published(producer.cycle(|writer| movies::add_all(writer, records)).await?)?;
     let second = published(producer.incremental(|writer| movies::change(writer, records, 2)).await?)?;

@@ -99,7 +99,7 @@ impl Site {
 
     fn producer(&self) -> Result<ProducerBuilder> {
         let memory = Memory::Mapped(Some(self.folder.join("producer")));
-        Ok(Producer::builder(&self.dataset, self.shape.schema()?).memory(memory))
+        Ok(Producer::builder(&self.dataset, self.shape.schema()?).memory(memory).packed_snapshots(false))
     }
 
     async fn publish(&self) -> Result<()> {

@@ -23,8 +23,9 @@ KIND is `hash`, `unique`, `sorted` or `interval`, and may end with `-caseless`. 
 `{"ip": "::1"}` stand for the reader's own types of bytes and addresses. If intervals follow fields that must be
 equal, each value of `containing` is a list: the values of these fields, and then the point.
 
-With --packed, the reader gets HOLLOWCAST_PACKED. It must hold a part if CORPUS_PART is `INDEX,COUNT,TYPE`. The random
-schemas of even seeds are then published with patches and signatures, which need openssl.
+Without --packed, the snapshots and the reader's rows are plain. With it, the snapshots are packed, and the reader gets
+HOLLOWCAST_PACKED. It must hold a part if CORPUS_PART is `INDEX,COUNT,TYPE`. The random schemas of even seeds are then
+published with patches and signatures, which need openssl, and in plain snapshots, which the reader's host packs.
 """
 
 import argparse
@@ -210,6 +211,7 @@ def random_schema(seed: int, trial: Trial) -> None:
     generator, types = Generator(seed), []
     if isinstance(trial, PackedTrial) and seed % 2 == 0:
         trial.patch_and_sign()
+        trial.packs_snapshots = False
     for name in ("A", "B"):
         key = [
             (f"k{place}", generator.random.choice(KEYS)) for place in range(generator.random.randint(1, 3))

@@ -23,6 +23,7 @@ class PackedTrial(Trial):
     def __init__(self, folder: Path, reader: list[str]) -> None:
         super().__init__(folder, reader)
         self.environment |= {"HOLLOWCAST_PACKED": "true"}
+        self.packs_snapshots = True
         self.arguments: dict[str, list[str]] = {}
         """Further arguments for a verb, or for all with the empty one."""
 

@@ -39,7 +39,7 @@ for n in range(40):
         "either": {"count": n} if n % 2 else {"note": f"no. {n}"}, "country": ["Netherlands", "Germany"][n % 2],
     }, separators=(",", ":"), ensure_ascii=False))
 END
-"$hollowcast" publish data "Item=$sample/records.jsonl" --schema schema.capnp --state-dir producer
+"$hollowcast" publish data "Item=$sample/records.jsonl" --schema schema.capnp --packed=false --state-dir producer
 
 coproc "$hollowcast" agent --stdio --state-dir state
 printf '%s\n' 'hello 1' 'dataset data' 'needs packed-rows' 'packed yes' start >&"${COPROC[1]}"

@@ -25,7 +25,7 @@ END
 echo '{"code":"K","address":{"city":"Köln"}}' >shops.jsonl
 printf 'id,shop,at,took\n1,K,2026-03-04T05:06:07Z,1500\n2,K,2026-03-04T05:06:07.250Z,1\n3,K,2026-03-04T05:06:07.100Z,2\n' >1.csv
 printf 'id,shop,at,took\n1,K,2026-03-04T05:06:07Z,1500\n4,K,2026-03-04T05:06:07.500Z,3\n3,K,2026-03-04T05:06:08Z,2\n' >2.csv
-"$hollowcast" publish data Shop=shops.jsonl Sale=1.csv --schema schema.capnp ${2:+--parts 2}
+"$hollowcast" publish data Shop=shops.jsonl Sale=1.csv --schema schema.capnp --packed=false ${2:+--parts 2}
 "$hollowcast" publish data Sale=2.csv --tag 'made by=sample.sh'
 
 coproc "$hollowcast" agent --stdio --state-dir state

@@ -62,6 +62,7 @@ class Trial:
         """The names and types of the key fields of each type."""
         self.seen: dict[str, dict[str, list[Any]]] = {}
         self.answers = 0
+        self.packs_snapshots = False
         self.shown: int | None = None
         """The version that the reader has last answered with."""
         self.checked: dict[str, dict[str, Record]] = {}
@@ -69,6 +70,8 @@ class Trial:
 
     def run(self, verb: str, *arguments: str) -> str:
         command = [os.environ.get("HOLLOWCAST_PROGRAM", "hollowcast"), verb, self.url, *arguments]
+        if verb == "publish" and not self.packs_snapshots:
+            command.append("--packed=false")
         # The reader must not find its files ready.
         command += ["--state-dir", str(self.folder / "producer")]
         done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_SECONDS, check=False)

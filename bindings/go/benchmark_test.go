@@ -84,7 +84,8 @@ func BenchmarkPlaces(b *testing.B) {
 		texts[id], _ = json.Marshal(all[id])
 	}
 	dataset := hollowcasttest.New(b).Produce(producer.All(all))
-	plain := dataset.Open(hollowcast.SortedIndex("names", "Place", "Name"), hollowcast.IntervalIndex("ids", "Place", "ID", "ID"))
+	plain := dataset.Open(hollowcast.Packed(false), hollowcast.SortedIndex("names", "Place", "Name"),
+		hollowcast.IntervalIndex("ids", "Place", "ID", "ID"))
 	packed := dataset.Open(hollowcast.Packed(true), hollowcast.Agent("", "--state-dir", b.TempDir()))
 	for begun := time.Now(); packed.Packing() != "packed"; time.Sleep(10 * time.Millisecond) {
 		if time.Since(begun) > 5*time.Minute {

@@ -27,7 +27,7 @@ func plainAndPacked(h history) []*hollowcast.Table {
 	packed := h.open(onDisk(h.T), hollowcast.Packed(true))
 	awaitPacking(h.T, packed)
 	equal(h.T, len(hollowcast.PlainShards(packed.State().Table("Item"))), 0)
-	return []*hollowcast.Table{h.open().State().Table("Item"), packed.State().Table("Item")}
+	return []*hollowcast.Table{h.open(hollowcast.Packed(false)).State().Table("Item"), packed.State().Table("Item")}
 }
 
 func recordsOf(tables []*hollowcast.Table) (all []hollowcast.Record) {

@@ -45,7 +45,7 @@ func TestPlainRowsLeaveMemoryThoughTheProgramKeepsThem(t *testing.T) {
 	for id := range 3000 {
 		fmt.Fprintf(&records, `{"id":%d,"name":"teapot number %[1]d","tags":["tea"]}`+"\n", id)
 	}
-	h, directory := newHistory(t).publish(records.String(), "--key=id"), onDisk(t)
+	h, directory := newHistory(t).publish(records.String(), "--key=id", "--packed=false"), onDisk(t)
 	var first *hollowcast.State
 	var changes atomic.Int32
 	consumer := h.open(directory, hollowcast.Packed(true), hollowcast.OnChange(func(old, next *hollowcast.State) {
@@ -108,7 +108,7 @@ func TestAnOldPackedBaseLeavesMemoryThoughTheProgramKeepsIt(t *testing.T) {
 }
 
 func TestTheOptionPrevailsOverTheVariable(t *testing.T) {
-	h := newHistory(t).publish(`{"id":1,"name":"teapot"}`, "--key=id")
+	h := newHistory(t).publish(`{"id":1,"name":"teapot"}`, "--key=id", "--packed=false")
 	equal(t, h.open().Packing(), "")
 	t.Setenv("HOLLOWCAST_PACKED", "Yes")
 	awaitPacking(t, h.open(onDisk(t)))
@@ -125,12 +125,18 @@ func TestPackedSnapshotsGivePackedRowsUnlessTheProgramChooses(t *testing.T) {
 		Name string `json:"name"`
 	}
 	h := newHistory(t)
-	_, err := producer.Publish(t.Context(), h.url, producer.All([]teapot{{7, "Delft"}}), producer.PackedSnapshots(true),
-		producer.StateDirectory(filepath.Join(h.folder, "producer")))
+	directory := producer.StateDirectory(filepath.Join(h.folder, "producer"))
+	_, err := producer.Publish(t.Context(), h.url, producer.All([]teapot{{7, "Delft"}}), directory)
 	equal(t, err, nil)
 	consumer := h.open(onDisk(t))
 	equal(t, consumer.Packing(), "packed")
 	record, _ := consumer.State().Table("Teapot").Get(7)
 	equal(t, record.Field("name").Text(), "Delft")
 	equal(t, h.open(onDisk(t), hollowcast.Packed(false)).Packing(), "")
+
+	plain := newHistory(t)
+	_, err = producer.Publish(t.Context(), plain.url, producer.All([]teapot{{7, "Delft"}}), directory,
+		producer.PackedSnapshots(false))
+	equal(t, err, nil)
+	equal(t, plain.open(onDisk(t)).Packing(), "")
 }

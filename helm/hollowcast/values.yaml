@@ -69,8 +69,8 @@ reader:
   #    hosts: [data.example.com]         # the chart adds the names of the Service and of the ingress
   #    operations_listen: 0.0.0.0:9090   # probes and scraping follow
 
-  # Holds the rows packed, in much less memory, as in docs/packed.md. That needs a volume on a disk, and 64 MiB of further memory.
-  # With false, they are packed only if the dataset has packed snapshots; config.state.packed: false prevents that too.
+  # Rows are packed if the dataset has packed snapshots, as a new one does; see docs/packed.md. config.state.packed: false prevents that.
+  # With true, readers also pack the rows of other datasets. That needs a volume on a disk, and 64 MiB of further memory.
   packed: false
 
   # Memory: the datasets and 192 MiB. Too little makes lookups slow, because the system drops mapped data and reads it again.
@@ -107,7 +107,7 @@ agent:
   manifests: ""
   # The datasets that your programs may open. The default is `url`.
   datasets: []
-  # Gives packed rows to the programs whose readers know them, as in docs/packed.md.
+  # With true, the agent also packs the rows of datasets without packed snapshots; see docs/packed.md.
   packed: false
   # The size of the volume: five times the datasets. Old data stays up to half of it, and a version that does not fit is refused.
   size: 2Gi
@@ -139,6 +139,7 @@ producer:
   #    type: Airport
   #    key: [icao]
   #  parts: 64
+  #  packed_snapshots: false   # for programs older than 0.2.2; a new dataset is packed otherwise
   #  rollout: { plan: "canary:10m,10%:20m,100%" }
 
   # Memory: the dataset, mapped, the changes of a version, and some for each thread.
@@ -278,6 +279,7 @@ kv:
     # The keys of kv/datasets/feed.toml.
     config: {}
     #  interval: 200ms
+    #  packed_snapshots: false
     resources:
       requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 2Gi }
       limits: { memory: 2Gi }

@@ -42,10 +42,12 @@ is_packed() {
 cd "$work"
 ip link set lo up
 [[ $("$qemu" --version) =~ version\ [0-8]\. ]] || fail "QEMU 9.0 and later cannot imitate large pages; use an older one, as Debian 12 has"
-# A snapshot and a delta.
+# A snapshot and a delta. One writer packs its snapshot, and hosts pack that of the other.
 for writer in x86 arm_64k; do
+    if [ $writer = x86 ]; then packs=false; else packs=true; fi
     for release in 01 02; do
-        $writer publish $writer/airports "$root/cli/airports/$release.csv.zst" --type Airport --key icao --state-dir state-$writer
+        $writer publish $writer/airports "$root/cli/airports/$release.csv.zst" --type Airport --key icao \
+            --packed=$packs --state-dir state-$writer
     done
 done
 x86 export x86/airports --sorted --state-dir state-x86 >expected.jsonl

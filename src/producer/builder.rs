@@ -244,13 +244,14 @@ impl ProducerBuilder {
         self
     }
 
-    /// Sets whether snapshots have packed rows. Default: as in the newest version, and no in a new dataset.
+    /// Sets whether snapshots have packed rows. Default: as in the newest version, and yes in a new dataset.
     ///
-    /// Such a snapshot is smaller, and a consumer of [packed rows](crate::consumer::ConsumerBuilder::packed) serves
+    /// Such a snapshot is usually smaller, and a consumer of [packed rows](crate::consumer::ConsumerBuilder::packed) serves
     /// its bytes as they are. Packing takes the producer longer than compressing.
     ///
-    /// Release 0.2.1 and older cannot read it, so upgrade all consumers, agents, mirrors and writers first. The
-    /// manifest keeps the choice. A new one is published even if no record has changed, in a version with a snapshot.
+    /// Release 0.2.1 and older cannot read it, so pass `false` while any consumer, agent, mirror or writer is that
+    /// old. The manifest keeps the choice. A new one is published even if no record has changed, in a version with a
+    /// snapshot.
     #[must_use]
     pub fn packed_snapshots(mut self, are_packed: bool) -> Self {
         self.settings.packed_snapshots = Some(are_packed);

@@ -12,6 +12,7 @@ use crate::store::Dataset;
 /// The first version with packed snapshots.
 pub(super) struct PackedWarning {
     version: Version,
+    is_new_dataset: bool,
     warn: Arc<dyn Fn(&str) + Send + Sync>,
 }
 
@@ -19,13 +20,23 @@ impl PackedWarning {
     /// Returns `None` unless `next` turns packed snapshots on.
     pub(super) fn of(settings: &Settings, newest: &Newest, next: &Prepared) -> Option<Self> {
         let turns_on = next.has_packed_snapshots && !newest.has_packed_snapshots();
-        turns_on.then(|| Self { version: next.state.version(), warn: Arc::clone(&settings.warn) })
+        turns_on.then(|| Self {
+            version: next.state.version(),
+            is_new_dataset: newest.reference.is_none(),
+            warn: Arc::clone(&settings.warn),
+        })
     }
 
     /// Reads the reports of the consumers, and warns.
+    ///
+    /// An existing dataset may have older programs that do not report. A new one breaks none, so it warns only of
+    /// the older consumers that are known to wait for it.
     pub(super) async fn tell(self, dataset: Dataset) {
         let demand = Box::pin(Demand::read(&dataset)).await;
         let older = Vec::from_iter(demand.without_packed_snapshots);
+        if self.is_new_dataset && older.is_empty() {
+            return;
+        }
         let consumers = match demand.failure {
             Some(failure) => {
                 format!("; the consumers are unknown, because their reports cannot be read: {failure}")
@@ -35,7 +46,7 @@ impl PackedWarning {
         };
         (self.warn)(&format!(
             "from version {} on, the snapshots are packed, which release 0.2.1 and older cannot read: upgrade all \
-             consumers, agents, mirrors and writers first{consumers}",
+             consumers, agents, mirrors and writers first, or turn packed snapshots off{consumers}",
             self.version
         ));
     }

@@ -82,6 +82,11 @@ impl Records {
         self.name
     }
 
+    /// Returns the size of the packed form, if a snapshot had that.
+    pub(crate) fn published_packed_bytes(&self) -> Option<u64> {
+        (self.name != self.plain.section.name()).then_some(self.name.length)
+    }
+
     /// Returns the section of the plain rows.
     pub(crate) fn section(&self) -> &Arc<Section> {
         &self.plain().section

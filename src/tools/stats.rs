@@ -18,7 +18,7 @@ pub struct TypeStats {
     pub records: u64,
     /// Number of shards of the base.
     pub shards: u64,
-    /// Size of the rows of the base in bytes.
+    /// Size of the plain rows of the base in bytes.
     pub rows_bytes: u64,
     /// Size of the key index of the base in bytes.
     pub keys_bytes: u64,
@@ -52,25 +52,29 @@ impl TypeStats {
         state.tables().iter().map(|table| Self::of_table(state.schema(), table)).collect()
     }
 
-    /// Returns the average size of a record in memory, in bytes.
+    /// Returns the average size of a record in memory with plain rows, in bytes.
     #[must_use]
     pub fn bytes_per_record(&self) -> f64 {
         (self.rows_bytes + self.keys_bytes + self.overlay_bytes) as f64 / self.records.max(1) as f64
     }
 
-    /// Estimates what [`TypeStats::rows_bytes`] would be with [packed rows](crate::consumer::ConsumerBuilder::packed), from samples of a few shards.
+    /// Returns the size of the base as [packed rows](crate::consumer::ConsumerBuilder::packed), in bytes.
+    ///
+    /// It is exact for shards from a packed snapshot. For the others, it is estimated from samples of a few of them.
     #[must_use]
     pub fn packed_bytes(table: &Table) -> u64 {
         const SAMPLED_SHARDS: usize = 4;
         let shards = table.base.shards().iter().filter(|shard| shard.records.len() > 0);
-        let sections = shards.map(|shard| shard.records.section());
+        let known: u64 = shards.clone().filter_map(|shard| shard.records.published_packed_bytes()).sum();
+        let others = shards.filter(|shard| shard.records.published_packed_bytes().is_none());
+        let sections = others.map(|shard| shard.records.section());
         let sampled = sections.clone().take(SAMPLED_SHARDS);
         let (plain, packed) = sampled.fold((0, 0), |(plain, packed), section| {
             let bytes = section.name().length;
             (plain + bytes, packed + estimate(section.words()).unwrap_or(bytes))
         });
         let all: u64 = sections.map(|section| section.name().length).sum();
-        (u128::from(all) * u128::from(packed) / u128::from(plain.max(1))) as u64
+        known + (u128::from(all) * u128::from(packed) / u128::from(plain.max(1))) as u64
     }
 
     fn of_table(schema: &Schema, table: &Table) -> Result<Self, WireError> {

@@ -164,7 +164,8 @@ mod busy {
         for range_length in [1 << 20, 1_400_001] {
             let (dataset, transfer) =
                 (dataset(), TransferOptions { range_length, ..TransferOptions::default() });
-            let builder = producer(&dataset).compression(Compression::Plain).transfer(transfer);
+            let builder =
+                producer(&dataset).compression(Compression::Plain).packed_snapshots(false).transfer(transfer);
             let mut producer = builder.start().await.unwrap();
             let add = |writer: &Writer| {
                 ["Item", "Loose"].iter().try_for_each(|name| add_all(writer, name, &items(1)))

@@ -10,7 +10,7 @@ cd "$(dirname "$0")/inputs"
 
 run() { env -i USER=tests HOLLOWCAST_STATE_DIR="$work/${host:-writer}" "$program" "$1" "$work/networks" "${@:2}"; }
 
-run publish Network-1.csv --type Network --key net --column net=network --column gateway=ip
+run publish Network-1.csv --type Network --key net --column net=network --column gateway=ip --packed=false
 run rules --require 'weight>0' --unique site
 host=state run watch --packed --until 1
 run publish Network-2.csv

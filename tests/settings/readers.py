@@ -70,7 +70,8 @@ class Site:
     def publish(self, dataset: str, colours: list[str], *flags: str) -> None:
         rows = "".join(f"{key},{colour}\n" for key, colour in enumerate(colours))
         (self.folder / "items.csv").write_text("id,colour\n" + rows)
-        self.run("publish", dataset, "Item=items.csv", *flags, "--key=Item=id")
+        # With packed snapshots, nothing would show whether a reader has obeyed a setting that packs its rows.
+        self.run("publish", dataset, "Item=items.csv", *flags, "--key=Item=id", "--packed=false")
 
     def run(self, *arguments: str) -> str:
         command = [self.program, *arguments, "--state-dir=producer"]

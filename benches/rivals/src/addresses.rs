@@ -58,8 +58,11 @@ pub(crate) fn measure(tools: &Tools, lookups: u32, rounds: u32) -> Result<String
         let rows = ranges
             .map(|range| format!("{},{},{}\n", address(range.first), address(range.last), range.country));
         fs::write(&csv, format!("first,last,country\n{}", rows.collect::<String>()))?;
-        let published =
-            command_line.publish(&csv, "first", &["--column", "first=ip", "--column", "last=ip"])?;
+        let published = command_line.publish(
+            &csv,
+            "first",
+            &["--column=first=ip", "--column=last=ip", "--packed=false"],
+        )?;
         let published = published.context("nothing has changed")?;
         cost::run(Command::new(&go).arg("write").arg(&csv).arg(&file))?;
 

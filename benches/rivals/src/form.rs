@@ -22,16 +22,13 @@ impl Form {
     }
 
     pub(crate) fn producer(self, builder: ProducerBuilder) -> ProducerBuilder {
-        match self {
-            Self::Plain => builder,
-            Self::Packed => builder.packed_snapshots(true),
-        }
+        builder.packed_snapshots(self == Self::Packed)
     }
 
     /// Returns the options of `hollowcast publish`.
     pub(crate) fn options(self) -> &'static [&'static str] {
         match self {
-            Self::Plain => &[],
+            Self::Plain => &["--packed=false"],
             Self::Packed => &["--packed"],
         }
     }

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::command_line::{BASELINE, CommandLine, ROWS};
 use crate::figure::Figure;
+use crate::form::Form;
 use crate::packed;
 use crate::program::{Column, compressed_bytes};
 use crate::programs::{HOLLOW, Jvm, Tools};
@@ -40,15 +41,16 @@ impl Releases {
         eprintln!("publishing the releases in {}", self.folder.display());
         let (files, folder) = (self.files()?, tempfile::tempdir()?);
         let command_line = |program, name: &str| CommandLine::new(program, &folder.path().join(name));
-        let own = command_line(tools.program()?, "default");
-        let (first, counts) = self.publish("Hollowcast", &own, &files, &[])?;
+        let (own, plain) = (command_line(tools.program()?, "default"), Form::Plain.options());
+        let (first, counts) = self.publish("Hollowcast", &own, &files, plain)?;
         let rows = command_line(own.program, "rows");
-        let mut columns = vec![first, self.publish(ROWS, &rows, &files, &["--deltas", "rows"])?.0];
+        let mut columns =
+            vec![first, self.publish(ROWS, &rows, &files, &[plain, &["--deltas", "rows"]].concat())?.0];
         if let Some(library) = &tools.hollow {
             columns.push(self.publish_with_hollow(library, &own, &counts).context(HOLLOW)?);
         }
         if let Some(program) = &tools.baseline {
-            columns.push(self.publish(BASELINE, &command_line(program, BASELINE), &files, &[])?.0);
+            columns.push(self.publish(BASELINE, &command_line(program, BASELINE), &files, plain)?.0);
         }
         let setting =
             format!("{}: {} releases, the first with {} records", self.name(), files.len(), counts[0]);
@@ -58,7 +60,8 @@ impl Releases {
     /// Publishes only the first release, in `folder`. Returns the dataset, and Hollow's bytes for each of its records.
     pub(crate) fn publish_first(&self, tools: &Tools, folder: &Path) -> Result<(PathBuf, f64)> {
         let own = CommandLine::new(tools.program()?, folder);
-        let first = own.publish(&self.files()?[0], &self.key, &[])?.context("nothing was published")?;
+        let first = own.publish(&self.files()?[0], &self.key, Form::Plain.options())?;
+        let first = first.context("nothing was published")?;
         let library = tools.hollow.as_deref().context("this part needs --hollow")?;
         let hollow = self.publish_with_hollow(library, &own, &[first.records]).context(HOLLOW)?;
         Ok((own.dataset, hollow.median(Figure::ReleaseMemory).expect("each column has this figure")))

@@ -87,7 +87,8 @@ fn copy_records([service, redis]: &[Server; 2], records: u32) -> Result<()> {
 impl Server {
     fn hollowcast(runtime: &Runtime, tools: &Tools, records: u32) -> Result<Self> {
         let (folder, address) = (tempfile::tempdir()?, free_address());
-        let mut setup = runtime.block_on(Setup::<Movie>::new(records, folder.path(), u64::MAX))?;
+        let setup = Setup::<Movie>::with(records, folder.path(), |producer| producer.packed_snapshots(true));
+        let mut setup = runtime.block_on(setup)?;
         runtime.block_on(setup.full())?;
         runtime.block_on(setup.producer.stop());
         let mut command = Command::new(absolute(tools.program()?)?);

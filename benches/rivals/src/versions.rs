@@ -45,14 +45,14 @@ pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32) -> Result<String
 
     eprintln!("following {DELTAS} versions");
     let mut prices: Vec<u64> = (0..records).collect();
-    followed.publish(&write(folder, (0..).zip(prices.clone()))?, "first", &[])?;
+    followed.publish(&write(folder, (0..).zip(prices.clone()))?, "first", &["--packed=false"])?;
     let mut changes = Vec::new();
     for _ in 0..DELTAS {
         let items = draw((CHANGED * records as f64 / DELTAS as f64).ceil() as u64);
         items.iter().for_each(|item| prices[*item as usize] += 1);
         changes.push(items.into_iter().map(|item| (item, prices[item as usize])).collect::<BTreeMap<_, _>>());
     }
-    fresh.publish(&write(folder, (0..).zip(prices.clone()))?, "first", &[])?;
+    fresh.publish(&write(folder, (0..).zip(prices.clone()))?, "first", &["--packed=false"])?;
 
     let consumers = [start(&runtime, &fresh.dataset)?, start(&runtime, &followed.dataset)?];
     let mut others = start_others(tools, folder, [&fresh.dataset, &followed.dataset])?;

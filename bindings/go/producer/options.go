@@ -92,8 +92,8 @@ func AcceptBreak() Option { return flag("--accept-break") }
 // DryRun runs the checks and publishes nothing.
 func DryRun() Option { return flag("--dry-run") }
 
-// PackedSnapshots sets whether snapshots have packed rows, from which new hosts start fastest. Release 0.2.1 and older
-// cannot read them. The dataset keeps the choice, and begins without.
+// PackedSnapshots sets whether snapshots have packed rows, with which hosts start sooner and need less memory. The
+// dataset keeps the choice, and a new one is packed. Release 0.2.1 and older need false.
 func PackedSnapshots(arePacked bool) Option { return flag("--packed=" + strconv.FormatBool(arePacked)) }
 
 // HoldBack publishes the version, but keeps consumers at theirs until an operator releases them.

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { Dataset, movies, until } from "./fixture.mjs";
+import { Dataset, until } from "./fixture.mjs";
 
 const ON_LINUX = { skip: process.platform !== "linux" };
 const NOTE = "is made of porcelain, ".repeat(12);
@@ -56,7 +56,8 @@ test("lookups and changes read no plain row", ON_LINUX, async (t) => {
 });
 
 test("the option prevails over the variable, also in a worker", ON_LINUX, async (t) => {
-  const dataset = await movies(new Dataset(t), "one");
+  const dataset = new Dataset(t);
+  await dataset.command("publish", dataset.file("1.csv", "id\n1\n"), "--type=Item", "--key=id", "--packed=false");
   assert.equal((await dataset.open()).packing(), undefined);
   await assert.rejects(dataset.open({ packed: "yes" }), TypeError);
   const inMemory = dataset.open({ packed: true, stateDirectory: folderIn(t, "/dev/shm") });
@@ -80,7 +81,7 @@ test("the option prevails over the variable, also in a worker", ON_LINUX, async 
 test("a packed snapshot is served packed unless the program chooses", ON_LINUX, async (t) => {
   const [dataset, some] = [new Dataset(t), ITEMS.slice(0, 200)];
   const file = dataset.file("items.jsonl", some.map((item) => JSON.stringify(item)).join("\n"));
-  await dataset.command("publish", file, "--type=Item", "--key=id", "--packed");
+  await dataset.command("publish", file, "--type=Item", "--key=id");
   for (const [packed, expected] of [
     [undefined, "packed"],
     [false, undefined],

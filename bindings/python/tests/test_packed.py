@@ -33,8 +33,8 @@ INDEXES = ["Item.shelf", IndexDefinition("net", "Item", "net", "interval")]
 
 @pytest.fixture
 def disk():
-    """A state directory on a disk, where TMPDIR may not be."""
-    hollowcast.publish("items", ITEMS, key="id")
+    """A state directory on a disk, where TMPDIR may not be, for a dataset that a host has to pack itself."""
+    hollowcast.publish("items", ITEMS, key="id", packed_snapshots=False)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
         yield folder
 
@@ -116,6 +116,13 @@ def test_the_option_prevails_over_the_variable(disk, monkeypatch):
             packs(state_dir=memory)
     with pytest.raises(InvalidError, match="packed: expected True, False or None, found 'false'"):
         packs(packed="false")
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_new_dataset_is_packed_without_a_warning():
+    hollowcast.publish("new", ITEMS[:9], key="id")
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, hollowcast.open("new", state_dir=disk) as consumer:
+        assert (consumer.packing, consumer["Item"]["item 7"]) == ("packed", ITEMS[7])
 
 
 def test_a_packed_snapshot_is_served_packed_unless_the_program_chooses(disk):

@@ -41,6 +41,8 @@ impl<R: GeneratedRecord> Setup<R> {
     }
 
     /// Starts a producer of `dataset`, which may be in any store. Its own files are in `folder`.
+    ///
+    /// Its snapshots are plain, like the rows of [`consumer_builder`], unless `adjust` packs them.
     pub async fn at(
         dataset: Dataset,
         records: u32,
@@ -49,7 +51,7 @@ impl<R: GeneratedRecord> Setup<R> {
     ) -> anyhow::Result<Self> {
         let memory = Memory::Mapped(Some(folder.join("producer")));
         let builder = Producer::builder(&dataset, Schema::of::<R::Record>()?).memory(memory);
-        let producer = adjust(builder).start().await?;
+        let producer = adjust(builder.packed_snapshots(false)).start().await?;
         Ok(Self { dataset, producer, live: Live::new(records), record: PhantomData })
     }
 

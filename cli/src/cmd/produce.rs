@@ -144,7 +144,11 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> 
     let parts = source.parts.filter(|parts| *parts > 1);
     let parts =
         parts.map(|parts| format!("lets consumers hold one of up to {parts} parts\n")).unwrap_or_default();
-    let packs = if source.packed_snapshots == Some(true) { "packs its snapshots\n" } else { "" };
+    let packs = match source.packed_snapshots {
+        Some(true) => "packs its snapshots\n",
+        Some(false) => "does not pack its snapshots\n",
+        None => "",
+    };
     let [_, key] = configuration.open_dataset()?.signing_files();
     let signs = key.map(|key| format!("signs with {}\n", key.display())).unwrap_or_default();
     Ok(format!(

@@ -115,7 +115,10 @@ impl RulesVerb {
         };
         show(revision.as_ref(), common.json)?;
         let stored = revision.map(|revision| revision.rules).unwrap_or_default();
-        stored.iter().filter_map(obstacle).for_each(message);
+        // Writers before 0.2.2 cannot continue a packed dataset, whatever its rules are. A new one will be packed.
+        let admits_older_writers = chain.entry().latest.is_some()
+            && !newest.as_ref().is_some_and(|newest| newest.has_packed_snapshots());
+        stored.iter().filter_map(|rule| obstacle(rule, admits_older_writers)).for_each(message);
         let schema = schema_for(&stored, schema, newest_schema(&dataset, &chain, common)).await;
         warn_of_spelling(&stored, schema.as_deref());
         let Some(newest) = newest.filter(|_| !stored.is_empty()) else { return Ok(exit::DONE) };
@@ -258,17 +261,18 @@ fn show(revision: Option<&Revision>, as_json: bool) -> Result<()> {
 }
 
 /// Names the writers that cannot run a rule.
-fn obstacle(rule: &Rule) -> Option<String> {
+fn obstacle(rule: &Rule, admits_older_writers: bool) -> Option<String> {
+    let is_too_new = |kind: &str| admits_older_writers && rule.kind == kind;
     let writers = match stored::validator_of(rule) {
         Err(_) => "writers of this release do not know",
-        Ok(_) if rule.kind == "max-removed" => "older writers (releases 0.2.0 and 0.2.1) cannot check",
+        Ok(_) if is_too_new("max-removed") => "older writers (releases 0.2.0 and 0.2.1) cannot check",
         Ok(_)
-            if rule.kind == "no-overlap"
+            if is_too_new("no-overlap")
                 && rule.text.parse().is_ok_and(|it: NoOverlap| it.excludes_start()) =>
         {
             "Spark and older writers (releases 0.2.0 and 0.2.1) cannot check"
         }
-        Ok(_) if rule.kind == "no-overlap" => "Spark and older writers (release 0.2.0) cannot check",
+        Ok(_) if is_too_new("no-overlap") => "Spark and older writers (release 0.2.0) cannot check",
         Ok(validator) if matches!(validator.scope(), Scope::State) => "Spark cannot check",
         Ok(_) => return None,
     };

@@ -13,7 +13,8 @@ use crate::session::Session;
 
 /// Print the number of records, their size, and the share of each field
 ///
-/// It also estimates what packed rows would save, from a sample.
+/// The first line of each type has the size that hosts use: that of packed rows if the dataset has packed snapshots.
+/// Otherwise a second line estimates what packing would save. The sizes of fields are those of plain rows.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast stats ./data/airports")]
@@ -32,14 +33,17 @@ impl Stats {
         let session = Session::open(&self.dataset.open(common)?, common)?.keeping_packed_rows();
         let loaded = session.load_named(self.version).await?;
         let state = &loaded.state;
+        let is_packed = loaded.manifest.as_ref().is_some_and(|manifest| manifest.has_packed_snapshots());
         let stats = TypeStats::of_state(state).map_err(hollowcast::Error::from)?;
         let stats = stats.iter().zip(state.tables().iter().map(|table| TypeStats::packed_bytes(table)));
         if common.json {
             let types: Vec<Value> = stats.map(|(part, packed)| json_of(part, packed)).collect();
-            print_json(&json!({"version": state.version().0, "types": types}))?;
+            print_json(
+                &json!({"version": state.version().0, "packed_snapshots": is_packed, "types": types}),
+            )?;
         } else {
             for (part, packed) in stats {
-                print_type(part, packed)?;
+                print_type(part, packed, is_packed)?;
             }
         }
         Ok(exit::DONE)
@@ -71,27 +75,40 @@ fn json_of(part: &TypeStats, packed: u64) -> Value {
     })
 }
 
-fn print_type(part: &TypeStats, packed: u64) -> Result<()> {
-    let line = format!(
-        "{}: {}, {:.1} bytes a record; rows {} in {}, keys {}, overlay {} in {}\n",
+/// Returns two lines: the size that hosts use, and that of the other form of rows.
+fn sizes(part: &TypeStats, packed: u64, is_packed: bool) -> String {
+    let (plain_a_record, plain_rows) = (part.bytes_per_record(), bytes(part.rows_bytes));
+    let ((packed_a_record, saved), packed_rows) = (if_packed(part, packed), bytes(packed));
+    let (used, other) = if is_packed {
+        (
+            format!("{packed_a_record:.1} bytes a record; packed rows {packed_rows}"),
+            format!(
+                "as plain rows: {plain_a_record:.1} bytes a record; rows {plain_rows}, with these fields"
+            ),
+        )
+    } else {
+        let saving = match saved {
+            0 => "nothing".to_owned(),
+            _ => format!("about {}: {packed_a_record:.1} bytes a record; rows {packed_rows}", bytes(saved)),
+        };
+        (
+            format!("{plain_a_record:.1} bytes a record; rows {plain_rows}"),
+            format!("packed rows would save {saving}"),
+        )
+    };
+    format!(
+        "{}: {}, {used} in {}, keys {}, overlay {} in {}\n{other}\n",
         part.name,
         counted(part.records, "record", "records"),
-        part.bytes_per_record(),
-        bytes(part.rows_bytes),
         counted(part.shards, "shard", "shards"),
         bytes(part.keys_bytes),
         bytes(part.overlay_bytes),
         counted(part.overlay_sections, "section", "sections"),
-    );
-    let saving = match if_packed(part, packed) {
-        (_, 0) => "packed rows would save nothing\n".to_owned(),
-        (each, saved) => format!(
-            "packed rows would save about {}: {each:.1} bytes a record; rows {}\n",
-            bytes(saved),
-            bytes(packed)
-        ),
-    };
-    print((line + &saving).as_bytes())?;
+    )
+}
+
+fn print_type(part: &TypeStats, packed: u64, is_packed: bool) -> Result<()> {
+    print(sizes(part, packed, is_packed).as_bytes())?;
     let total: u64 = part.fields.iter().map(|field| field.bytes).sum();
     let rows = part.fields.iter().map(|field| {
         let share = 100.0 * field.bytes as f64 / total.max(1) as f64;

@@ -265,7 +265,7 @@ fn json_output_has_these_members() {
     let expected =
         ["bytes", "bytes_a_record", "fields", "overlay_sections", "packed", "records", "shards", "type"]
             .to_vec();
-    assert_eq!((members(&stats), members(part)), (vec!["types", "version"], expected));
+    assert_eq!((members(&stats), members(part)), (vec!["packed_snapshots", "types", "version"], expected));
     assert_eq!(members(&part["bytes"]), ["keys", "overlay", "rows"]);
     assert_eq!(members(&part["packed"]), ["bytes_a_record", "rows", "saved"]);
     assert_eq!(members(&part["fields"][0]), ["bytes", "distinct", "field"]);

@@ -284,8 +284,8 @@ fn after_a_version_of_another_program_the_values_tell_whether_a_field_is_lost() 
 #[test]
 fn after_a_version_without_a_list_the_values_tell_whether_a_field_is_lost() {
     let sandbox = Sandbox::new();
-    // So many tags leave no room for the list.
-    let tags: Vec<_> = (0..MAX_TAGS).map(|number| format!("--tag={number}=x")).collect();
+    // So many tags, and the one for packed snapshots, leave no room for the list.
+    let tags: Vec<_> = (1..MAX_TAGS).map(|number| format!("--tag={number}=x")).collect();
     let tags: Vec<_> = tags.iter().map(String::as_str).collect();
     items(&sandbox, &format!("{ITEM}{PRICE}"), PRICED, &tags).succeeds();
     items(&sandbox, ITEM, r#"{"id":1}"#, &[]).fails(3, &["Item.price"]);

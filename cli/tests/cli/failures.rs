@@ -66,6 +66,8 @@ fn a_failed_export_keeps_the_existing_file() {
     fs::create_dir(&folder).unwrap();
     let file = folder.join("Airport.jsonl");
     fs::write(&file, "of yesterday").unwrap();
+    // The snapshot must be in the state directory before the disk is full.
+    sandbox.run("export", &[]).succeeds();
     let mut command = sandbox.command("export");
     command.arg("--out").arg(&folder).arg("--force");
     with_full_disk(&command, 16 << 10).fails(1, &["Airport.jsonl", "File too large"]);

@@ -60,6 +60,7 @@ mod open_files;
 mod operations;
 #[cfg(target_os = "linux")]
 mod packed;
+mod packed_default;
 mod part_sums;
 mod periods;
 mod positions;

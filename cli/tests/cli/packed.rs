@@ -31,9 +31,12 @@ fn item(id: u64, price: u64) -> String {
     format!("{item}\n")
 }
 
+/// A dataset with plain snapshots, which hosts pack themselves.
 fn published() -> Sandbox {
     let (sandbox, items) = (Sandbox::new(), (0..ITEMS).map(|id| item(id, id % 97)).collect::<String>());
-    sandbox.publish("1.jsonl", &items, &["--type=Item", "--key=id", "--column=net=network"]).succeeds();
+    sandbox
+        .publish("1.jsonl", &items, &["--type=Item", "--key=id", "--column=net=network", "--packed=false"])
+        .succeeds();
     sandbox
 }
 
@@ -59,7 +62,7 @@ fn run(mut command: Command, rest: &str) -> RunResult {
 #[test]
 fn only_commands_that_would_pack_refuse_the_heap_and_tmpfs() {
     let (sandbox, state) = (Sandbox::new(), tempfile::tempdir_in("/dev/shm").unwrap());
-    sandbox.publish("1.csv", "id,name\n1,tea\n", &["--type=Item", "--key=id"]).succeeds();
+    sandbox.publish("1.csv", "id,name\n1,tea\n", &["--type=Item", "--key=id", "--packed=false"]).succeeds();
     let run = |verb, variable, rest| run(command(&sandbox, verb, &state, variable), rest);
     for (verb, rest) in
         [("watch", "--heap --until 1"), ("get", "1"), ("find", "name=tea"), ("export", ""), ("verify", "")]
@@ -104,30 +107,6 @@ fn commands_leave_no_plain_rows_of_a_packed_snapshot() {
     let state = on_disk();
     run(command(&sandbox, "watch", &state, "false"), "--until 1").succeeds();
     assert!(has_plain_rows(&state));
-}
-
-#[test]
-fn only_the_flag_makes_a_writer_pack_and_the_dataset_remembers_it() {
-    let (sandbox, state) = (Sandbox::new(), on_disk());
-    let file = sandbox.file("1.csv", "id,name\n1,tea\n").display().to_string();
-    let write = |verb, rest: &str| run(command(&sandbox, verb, &state, "true"), rest).succeeds().stderr;
-    let warning = "upgrade all consumers, agents, mirrors and writers first";
-    assert!(!write("publish", &format!("{file} --type=Item --key=id")).contains(warning));
-    assert!(write("publish", &format!("{file} --packed --dry-run")).contains(warning));
-    assert!(write("publish", &format!("--packed {file}")).contains(warning));
-    assert!(!write("set", "1 name=coffee").contains(warning));
-    write("snapshot", "");
-    write("publish", &format!("{file} --packed=false"));
-    assert_eq!(sandbox.snapshot_formats(), [1, 3, 3, 1]);
-    let versions = sandbox.run("versions", &["--json"]).json();
-    let settings: Vec<_> =
-        versions.as_array().unwrap().iter().map(|version| &version["packed_snapshots"]).collect();
-    assert_eq!(
-        (settings, &versions[1]["tags"]),
-        (vec![&json!(false), &json!(true), &json!(true), &json!(false)], &json!({}))
-    );
-    sandbox.exports("id,name\n1,coffee\n", &["--version=3"]);
-    sandbox.run("verify", &[]).succeeds();
 }
 
 #[cfg(feature = "services")]
@@ -222,7 +201,9 @@ mod service {
             Service::spawn(&sandbox, name, command.args(["--listen=127.0.0.1:0", "--poll=100ms"]))
         };
         let (path, warning) = ("/api/airports/Item/1", "restart it to use packed rows");
-        sandbox.publish("1.csv", "id,name\n1,tea\n", &["--type=Item", "--key=id"]).succeeds();
+        sandbox
+            .publish("1.csv", "id,name\n1,tea\n", &["--type=Item", "--key=id", "--packed=false"])
+            .succeeds();
         let (stopped, plain) = (start("stopped", &states[0], ""), start("plain", &states[1], "false"));
         stopped.answers(path, "tea");
         plain.answers(path, "tea");
@@ -341,23 +322,6 @@ mod service {
             }
             assert_eq!(states.each_ref().map(crate::packed::has_plain_rows), [true, false]);
         }
-
-        #[test]
-        fn the_producer_service_has_a_key_for_packed_snapshots() {
-            let sandbox = Sandbox::new();
-            let file = sandbox.file("1.csv", "id,name\n1,tea\n");
-            let produce = |value: &str| {
-                let mut command = sandbox.program();
-                let text = format!("packed_snapshots = {value}\n[source]\ntype = 'Item'\nkey = ['id']");
-                command.arg("produce").arg("--config").arg(sandbox.file("produce.toml", text));
-                command.env("HOLLOWCAST_DATASET", sandbox.dataset()).env("HOLLOWCAST_SOURCE_FILES", &file);
-                command.env("HOLLOWCAST_HTTP_LISTEN", "127.0.0.1:0");
-                command
-            };
-            run(produce("'maybe'"), "--check").fails(2, &["packed_snapshots", "expected true, false"]);
-            Service::spawn(&sandbox, "produce", &mut produce("true")).logs("published version 1");
-            assert_eq!(sandbox.snapshot_formats(), [3]);
-        }
     }
 }
 
@@ -368,29 +332,7 @@ fn a_value_after_a_space_is_not_taken_for_a_dataset() {
 }
 
 mod busy {
-    use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
-
     use super::*;
-
-    #[test]
-    fn a_writer_warns_if_packing_enlarges_the_snapshot() {
-        let random = |of: (u64, u64, u8)| BuildHasherDefault::<DefaultHasher>::default().hash_one(of);
-        for are_similar in [true, false] {
-            let line = |id| {
-                let urls = [1, 2, 3].map(|size| {
-                    let parts =
-                        [0, 1, 2, 3].map(|part| random((id, if are_similar { 0 } else { size }, part)));
-                    format!("https://example.com/{}/{size}.jpg", parts.map(|it| format!("{it:x}")).concat())
-                });
-                format!("{id},{}\n", urls.join(","))
-            };
-            let csv = format!("id,small,medium,large\n{}", (0..1500).map(line).collect::<String>());
-            let run =
-                Sandbox::new().publish("1.csv", &csv, &["--type=Item", "--key=id", "--packed"]).succeeds();
-            let warnings = run.stderr.matches("packing makes the snapshot about").count();
-            assert_eq!(warnings, usize::from(are_similar), "{run:?}");
-        }
-    }
 
     #[test]
     fn watch_shows_the_saving_that_stats_foretells() {

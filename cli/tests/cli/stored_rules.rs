@@ -89,6 +89,12 @@ fn each_check_can_be_stored() {
 fn a_limit_on_removed_keys_is_stored_with_a_warning_about_older_writers() {
     let sandbox = with_rules(&[]);
     sandbox.run("rules", &["--max-removed=Lake=1"]).fails(2, &["no type Lake"]);
+    assert_eq!(
+        sandbox.run("rules", &["--max-removed=50%"]).succeeds().stderr,
+        "",
+        "they cannot read packed rows"
+    );
+    sandbox.publish("a.csv", ITEMS, &["--packed=false"]).succeeds();
     sandbox.run("rules", &["--max-removed=10%"]).fails(0, &["older writers", "will refuse to publish"]);
     sandbox.run("rules", &["--max-removed=25%"]).succeeds();
     assert_eq!(shown(&sandbox), ["--max-removed 25%"]);

@@ -28,19 +28,34 @@ fn both_ways() -> [[Sandbox; 2]; 2] {
     [releases(), [newer, older]]
 }
 
+/// Tells whether `release` is about to create the dataset, with a feature of `publish` that the older release lacks.
+fn must_opt_out(release: &Sandbox, option: &str) -> bool {
+    let has_option = |release: &Sandbox| release.run("publish", &["--help"]).stdout.contains(option);
+    let [older, _] = releases();
+    !release.dataset().exists() && has_option(release) && !has_option(&older)
+}
+
 /// The arguments with which `release` creates a dataset whose deltas the older release reads too.
 fn readable_deltas(release: &Sandbox) -> &'static [&'static str] {
-    let has_patches = |release: &Sandbox| release.run("publish", &["--help"]).stdout.contains("--deltas");
-    let [older, _] = releases();
-    let needs_rows = !release.dataset().exists() && has_patches(release) && !has_patches(&older);
-    if needs_rows { &["--deltas", "rows"] } else { &[] }
+    if must_opt_out(release, "--deltas") { &["--deltas", "rows"] } else { &[] }
+}
+
+/// The same for its snapshots.
+fn readable_snapshots(release: &Sandbox) -> &'static [&'static str] {
+    if must_opt_out(release, "--packed") { &["--packed=false"] } else { &[] }
 }
 
 fn publish(release: &Sandbox, turn: usize, options: &[&str]) -> RunResult {
     release.publish(
         "by-hand.csv",
         &airports(ROWS, turn),
-        &[&["--type", "Airport", "--key", "icao"], readable_deltas(release), options].concat(),
+        &[
+            &["--type", "Airport", "--key", "icao"],
+            readable_deltas(release),
+            readable_snapshots(release),
+            options,
+        ]
+        .concat(),
     )
 }
 
@@ -54,6 +69,9 @@ fn produce(release: &Sandbox, name: &str) -> Service {
         .env("HOLLOWCAST_HTTP_LISTEN", "127.0.0.1:0");
     command.env("HOLLOWCAST_SOURCE_FILES", release.folder().join("airports.csv"));
     command.envs([("HOLLOWCAST_SOURCE_TYPE", "Airport"), ("HOLLOWCAST_SOURCE_KEY", "icao")]);
+    if must_opt_out(release, "--packed") {
+        command.env("HOLLOWCAST_PACKED_SNAPSHOTS", "false");
+    }
     Service::spawn(release, name, &mut command)
 }
 
@@ -198,6 +216,39 @@ fn a_dataset_of_an_older_release_keeps_whole_rows() {
     publish(&older, 1, &[]).succeeds();
     publish(&newer, 2, &[]).succeeds();
     assert_eq!(newer.delta_formats(), [1]);
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn a_dataset_of_an_older_release_keeps_plain_snapshots() {
+    let [older, newer] = releases();
+    publish(&older, 1, &[]).succeeds();
+    publish(&newer, 2, &["--snapshot-every=1"]).succeeds();
+    newer.run("set", &["A00001", "name=Renamed"]).succeeds();
+    newer.run("snapshot", &[]).succeeds();
+    newer.run("rollback", &["1"]).succeeds();
+    newer.file("airports.csv", airports(ROWS, 5));
+    produce(&newer, "produce").logs("published version 5");
+    newer.run("snapshot", &[]).succeeds();
+    assert_eq!(newer.snapshot_formats(), [1; 5]);
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn since_packed_snapshots_the_older_release_reads_and_continues_a_new_dataset() {
+    let [older, newer] = releases();
+    let created = publish(&newer, 1, &[]).succeeds();
+    assert!(!created.stderr.contains("warning"), "{created:?}");
+    let reader = Reader::start(&older, "older", "host");
+    reader.serves(1);
+    publish(&older, 2, &["--snapshot-every=1"]).succeeds();
+    reader.serves(2);
+    assert_eq!(newer.snapshot_formats(), [3, 3]);
+    for release in [&older, &newer] {
+        let new_host = tempfile::tempdir().unwrap();
+        release.exports(&airports(ROWS, 2), &["--state-dir", new_host.path().to_str().unwrap()]);
+        release.run("verify", &[]).succeeds();
+    }
 }
 
 #[test]
@@ -398,7 +449,9 @@ fn an_older_consumer_follows_an_erasure_beside_a_host_that_purges() {
 fn an_omission_outlasts_the_versions_of_an_older_release() {
     let [older, newer] = releases();
     let file = |price: usize| format!("id,price,cost\n1,{price},3\n");
-    let options = [&["--type=Item", "--key=id", "--omit=cost"], readable_deltas(&newer)].concat();
+    let options =
+        [&["--type=Item", "--key=id", "--omit=cost"], readable_deltas(&newer), readable_snapshots(&newer)]
+            .concat();
     newer.publish("1.csv", &file(1), &options).succeeds();
     for price in 2..5 {
         older.publish("1.csv", &file(price), &[]).succeeds();

@@ -17,7 +17,7 @@ kv:
     shards: { "1": [1, 2, 3], "2": [2, 3, 1] }
   feed:
     identity: arn:aws:iam::123456789012:role/hollowcast-producer
-    config: { interval: 200ms, retention: { max_age: 2d } }
+    config: { interval: 200ms, packed_snapshots: false, retention: { max_age: 2d } }
 monitoring: { enabled: true }
 networkPolicy:
   enabled: true

@@ -155,8 +155,10 @@ fn the_store_is_down_for_a_minute() {
 fn a_producer_with_200_kilobytes_a_second_and_connection_publishes_20_megabytes() {
     with_servers(async {
         let nats = NatsServer::start().await?;
-        let mut site =
-            Site::start_with(&nats.url(), |producer, _| producer.compression(Compression::Plain)).await?;
+        let mut site = Site::start_with(&nats.url(), |producer, _| {
+            producer.compression(Compression::Plain).packed_snapshots(false)
+        })
+        .await?;
         site.network.add(Toxic::bandwidth(200).of_requests()).await?;
         let outcome = site.release_all(140_000).await?;
         let CycleOutcome::Published(published) = outcome else { panic!("nothing changed") };

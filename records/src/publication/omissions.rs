@@ -121,7 +121,7 @@ impl TypeOmissions {
                 "left out of {type_name}: {columns}; the dataset remembers that; to publish a column again, "
             );
             let advice = Advice::Include(format!("{prefix}{first}"));
-            notes.push(Message::new(facts) + advice + "; writers older than 0.2.2 still need the option");
+            notes.push(Message::new(facts) + advice);
         }
         let ended = self.included.iter().filter(|column| remembered.columns.contains(type_name, column));
         notes.extend(

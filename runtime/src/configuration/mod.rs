@@ -75,6 +75,26 @@ pub fn optional<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     is_set.then(|| T::deserialize(StringDeserializer::new(text))).transpose()
 }
 
+/// Reads `true` or `false`, and an empty string as `None`. A variable has the same words as a string.
+///
+/// # Errors
+/// Any other value is refused.
+#[doc(hidden)]
+pub fn optional_switch<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Switch {
+        Bool(bool),
+        Text(String),
+    }
+    let wrong = || D::Error::custom("expected true, false or \"\"");
+    match Switch::deserialize(deserializer).map_err(|_| wrong())? {
+        Switch::Bool(is_on) => Ok(Some(is_on)),
+        Switch::Text(text) if text.is_empty() => Ok(None),
+        Switch::Text(text) => text.parse().map(Some).map_err(|_| wrong()),
+    }
+}
+
 /// Reads a time limit. Zero is refused, because nothing could be done within it.
 pub fn time_limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
     let limit: Duration = humantime_serde::deserialize(deserializer)?;

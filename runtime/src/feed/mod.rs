@@ -29,7 +29,7 @@ use hollowcast::advice::{Wording, command_line};
 use hollowcast::announce::Bus;
 use hollowcast::identity::user_and_host;
 use hollowcast::log::LogError;
-use hollowcast::producer::{Memory, Producer, Standby};
+use hollowcast::producer::{Memory, Producer, ProducerBuilder, Standby};
 use hollowcast::store::{StoreError, uploads_aborted};
 use hollowcast::{Dataset, ErrorKind, Schema, State};
 use tokio::time::{sleep, timeout};
@@ -90,7 +90,8 @@ impl Feed {
         let _loadability = loadability::begin(&self.dataset, &self.health.producer);
         let mut outage = Outage::new("taking over the dataset", &self.dataset);
         while !self.shutdown.is_cancelled() {
-            let taken = Box::pin(self.take_over(&mut source, self.standby()?));
+            let standby = self.standby(source.packed_snapshots())?;
+            let taken = Box::pin(self.take_over(&mut source, standby));
             match self.shutdown.run_until_cancelled(taken).await {
                 Some(Ok(mut producer)) => {
                     outage.ends();
@@ -146,7 +147,7 @@ impl Feed {
         }
     }
 
-    fn standby(&self) -> hollowcast::Result<Standby> {
+    fn standby(&self, packed_snapshots: Option<bool>) -> hollowcast::Result<Standby> {
         let producer = Producer::builder(&self.dataset, Schema::default())
             .memory(Memory::Mapped(self.state_dir.clone()))
             .writer(format!("{}{}", hollowcast::log::liveness::FEED, user_and_host()))
@@ -155,6 +156,7 @@ impl Feed {
             // The source decides whether an unreadable version may be replaced.
             .break_if_unreadable(true)
             .listener(Arc::clone(&self.health.producer) as _);
+        let producer = packed_snapshots.into_iter().fold(producer, ProducerBuilder::packed_snapshots);
         let producer = self.safeguards.iter().fold(producer, |producer, guards| guards.add_to(producer));
         match &self.bus {
             Some(bus) => producer.bus(bus).stand_by(),

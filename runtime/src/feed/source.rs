@@ -42,6 +42,12 @@ pub trait ChangeSource: Send + Sync {
         newest: Option<&State>,
     ) -> impl Future<Output = Result<Option<Self::Position>>> + Send;
 
+    /// Returns whether snapshots have packed rows, for a feed without safeguards. Default: the dataset decides.
+    #[doc(hidden)]
+    fn packed_snapshots(&self) -> Option<bool> {
+        None
+    }
+
     /// Returns the age at which a copy is repeated, to repair what the changes have missed. Default: none.
     fn copy_every(&self) -> Option<Duration> {
         None

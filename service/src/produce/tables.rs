@@ -15,7 +15,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::configuration::SourceConfiguration;
 use super::{MonitoringConfiguration, ProducerConfiguration, RetentionConfiguration};
-use crate::configuration::{LogConfiguration, dataset_settings, optional};
+use crate::configuration::{LogConfiguration, dataset_settings, optional, optional_switch};
 use crate::rollout::RolloutConfiguration;
 
 #[derive(Deserialize)]
@@ -34,7 +34,7 @@ pub(super) struct Tables {
     deltas: Option<Deltas>,
     #[serde(deserialize_with = "parts")]
     parts: Option<u32>,
-    #[serde(deserialize_with = "packed_snapshots")]
+    #[serde(deserialize_with = "optional_switch")]
     packed_snapshots: Option<bool>,
     store: BTreeMap<String, String>,
     source: SourceConfiguration,
@@ -111,20 +111,4 @@ fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::E
 
 fn deltas<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Deltas>, D::Error> {
     optional::<String, D>(deserializer)?.map(|text| text.parse().map_err(D::Error::custom)).transpose()
-}
-
-/// A variable, and the empty default, are texts.
-fn packed_snapshots<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
-    #[derive(Deserialize)]
-    #[serde(untagged)]
-    enum Switch {
-        Bool(bool),
-        Text(String),
-    }
-    let wrong = || D::Error::custom("expected true, false or \"\"");
-    match Switch::deserialize(deserializer).map_err(|_| wrong())? {
-        Switch::Bool(is_on) => Ok(Some(is_on)),
-        Switch::Text(text) if text.is_empty() => Ok(None),
-        Switch::Text(text) => text.parse().map(Some).map_err(|_| wrong()),
-    }
 }

@@ -164,7 +164,7 @@ impl BlobWriter {
         self.add(id, (packed, ContentHash::of(packed)), &[], compression, Some(unpacked_length))
     }
 
-    /// Samples the plain form of a packed section, so that [`BlobWriter::finish`] can warn if it is much smaller.
+    /// Samples the plain form of a packed section, so that [`BlobWriter::finish`] can tell if it is much smaller.
     pub(crate) fn sample_plain_rows(&self, plain: &[u8]) {
         // A task has only one range of one type, so it cannot judge the snapshot.
         if self.cut.is_none() {
@@ -258,7 +258,7 @@ impl BlobWriter {
         sort(&mut sections, description);
         let mut entries: Vec<SectionEntry> = sections.iter().map(|section| section.entry).collect();
         header::check(description, &entries)?;
-        self.packing_cost.warn_if_high(&entries);
+        self.packing_cost.log_if_high(&entries);
         let pairs = sections.iter().filter_map(|section| Some((section.entry.hash, section.digest?)));
         let annex = self.has_digests.then(|| write_pairs(pairs.collect()));
         let encode = |entries: &[SectionEntry]| match &annex {

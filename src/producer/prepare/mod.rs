@@ -123,8 +123,10 @@ impl Preparation {
         let deltas = [kept.unwrap_or(chosen), chosen];
         let kept_parts = newest.manifest.as_ref().map(|manifest| manifest.parts.clone());
         let parts = settings.parts.or(kept_parts.as_ref().map(PartSums::count)).unwrap_or(1);
-        let packs_rows = settings.packed_snapshots.unwrap_or_else(|| newest.has_packed_snapshots());
-        let changes_packing = newest.reference.is_some() && packs_rows != newest.has_packed_snapshots();
+        // Only a new dataset is packed unasked, because any other may have programs that cannot read that.
+        let was_packed = newest.reference.is_none() || newest.has_packed_snapshots();
+        let packs_rows = settings.packed_snapshots.unwrap_or(was_packed);
+        let changes_packing = newest.reference.is_some() && packs_rows != was_packed;
         // Consumers that refuse patches or packed rows need a version to continue from. Those that want packed
         // rows should not have to wait for the next snapshot.
         let needs_snapshot = deltas == [Deltas::Fields, Deltas::Rows] || changes_packing;

@@ -255,8 +255,11 @@ mod busy {
         for upload in [Duration::ZERO, Duration::from_secs(60)] {
             let (fixture, transfer) =
                 (Fixture::new(), TransferOptions { requests: 4, range_length: 1 << 20 });
-            let producer =
-                fixture.producer_builder(schema()).compression(Compression::Plain).transfer(transfer);
+            let producer = fixture
+                .producer_builder(schema())
+                .compression(Compression::Plain)
+                .packed_snapshots(false)
+                .transfer(transfer);
             let mut driver = Driver::start(producer).await.unwrap();
             let plan = plan(&mut driver, CycleOptions::default(), &inputs).await.unwrap();
             let receipts = run_tasks(&fixture.dataset(), &plan, &inputs).await;

@@ -23,7 +23,8 @@ impl Distant {
     /// A producer that has published all cities.
     async fn producer(&self) -> Producer {
         let builder = Producer::builder(&self.near, schema()).memory(Memory::Heap);
-        let mut producer = builder.compression(Compression::Plain).start().await.unwrap();
+        let mut producer =
+            builder.compression(Compression::Plain).packed_snapshots(false).start().await.unwrap();
         published(producer.cycle(|writer| add_many(writer, CITIES)).await);
         producer
     }
@@ -110,7 +111,8 @@ mod busy {
     async fn the_deltas_of_a_start_are_fetched_together() {
         let distant = Distant::new();
         let builder = Producer::builder(&distant.near, schema()).memory(Memory::Heap).snapshot_every(128);
-        let mut producer = builder.compression(Compression::Plain).start().await.unwrap();
+        let mut producer =
+            builder.compression(Compression::Plain).packed_snapshots(false).start().await.unwrap();
         // Each delta is longer than the request for a header, and all are too small for another snapshot.
         let name = |id: u32| format!("{id:07}").repeat(10_000);
         published(producer.cycle(|writer| (0..300).try_for_each(|id| add(writer, &[(id, &name(id))]))).await);

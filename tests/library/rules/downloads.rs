@@ -18,7 +18,7 @@ const IDLE: Duration = Duration::from_secs(1);
 
 /// Publishes a snapshot with 100 records.
 async fn large(fixture: &Fixture, megabytes: usize) -> Producer {
-    let builder = fixture.producer_builder(schema()).compression(Compression::Plain);
+    let builder = fixture.producer_builder(schema()).compression(Compression::Plain).packed_snapshots(false);
     let (mut producer, name) = (builder.start().await.unwrap(), "x".repeat(megabytes * 10_000));
     published(
         producer

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder, RefreshRoute};
+use hollowcast::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
 use hollowcast::producer::{CycleOptions, Deltas};
 use hollowcast::rollout::{Controller, Staging};
+use hollowcast::segment::Segment;
 use hollowcast::tools::Refusal;
 use hollowcast::{Producer, Version};
 use object_store::ObjectStoreExt;
@@ -26,9 +28,21 @@ fn has_mark(bytes: &[u8]) -> bool {
     bytes.windows(MARK.len()).any(|window| window == MARK.as_bytes())
 }
 
+fn is_in_packed_rows(bytes: &[u8]) -> bool {
+    let words: Vec<u64> = bytes.as_chunks().0.iter().map(|word| u64::from_le_bytes(*word)).collect();
+    let Ok(segment) = Segment::heap(words, bytes.len() as u64) else { return false };
+    let Ok(packed) = PackedRows::open(Arc::new(segment)) else { return false };
+    let mut row = UnpackedRow::default();
+    (0..packed.len()).any(|slot| {
+        packed.unpack(slot, &Wanted::ALL, &mut row).unwrap();
+        has_mark(&row.words().iter().flat_map(|word| word.to_le_bytes()).collect::<Vec<_>>())
+    })
+}
+
 fn is_on_host(fixture: &Fixture) -> bool {
-    let mut files = fs::read_dir(fixture.folder.path().join("segments")).unwrap();
-    files.any(|file| has_mark(&fs::read(file.unwrap().path()).unwrap_or_default()))
+    let files = fs::read_dir(fixture.folder.path().join("segments")).unwrap();
+    let mut contents = files.map(|file| fs::read(file.unwrap().path()).unwrap_or_default());
+    contents.any(|bytes| has_mark(&bytes) || is_in_packed_rows(&bytes))
 }
 
 async fn with_marked_city(mut producer: Producer) -> Producer {

@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 use hollowcast::consumer::{ConsumerBuilder, StateDirectoryOptions};
-use hollowcast::producer::Deltas;
+use hollowcast::producer::{Deltas, ProducerBuilder};
 use hollowcast::state::IndexDefinition;
 use hollowcast::{Consumer, Producer};
 
@@ -16,8 +16,17 @@ use crate::support::published;
 
 /// Publishes enough cities for several batches of a sort, and a delta that is large enough for a file.
 async fn producer(fixture: &Fixture) -> Producer {
+    publish(fixture.producer_builder(schema())).await
+}
+
+/// The same for tests that count notes, because unpacked rows would have one too.
+async fn plain_producer(fixture: &Fixture) -> Producer {
+    publish(fixture.producer_builder(schema()).packed_snapshots(false)).await
+}
+
+async fn publish(builder: ProducerBuilder) -> Producer {
     // Expanded patches would have notes too.
-    let mut producer = fixture.producer_builder(schema()).deltas(Deltas::Rows).start().await.unwrap();
+    let mut producer = builder.deltas(Deltas::Rows).start().await.unwrap();
     published(producer.cycle(|writer| add_many(writer, 35_000)).await);
     let renamed = producer
         .incremental(|writer| (0..4096).try_for_each(|id| upsert(writer, &[(id, &format!("Town {id}"))])));
@@ -61,7 +70,7 @@ mod busy {
     #[tokio::test]
     async fn a_second_consumer_of_the_host_computes_nothing_semantics_28() {
         let fixture = Fixture::new();
-        producer(&fixture).await;
+        plain_producer(&fixture).await;
         check(&builder(&fixture).start().await.unwrap());
         let before = notes(&fixture);
         assert_eq!(before.len(), 5, "two runs of each index, and the result of the check for duplicates");
@@ -99,7 +108,7 @@ mod busy {
     #[tokio::test]
     async fn unused_runs_are_evicted_with_their_notes() {
         let fixture = Fixture::new();
-        let mut producer = producer(&fixture).await;
+        let mut producer = plain_producer(&fixture).await;
         let running = builder(&fixture).start().await.unwrap();
         let tight = StateDirectoryOptions { budget_bytes: 0, ..StateDirectoryOptions::default() };
         let mut evict = async |id| {

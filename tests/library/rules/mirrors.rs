@@ -272,8 +272,13 @@ async fn a_large_blob_is_copied_in_parts_and_appears_only_if_it_is_intact() {
     let (source, mirror) = (another(1), another(2));
     let names: Vec<String> = (0..20).map(|id| format!("{id:04}").repeat(250_000)).collect();
     let records: Vec<(u32, &str)> = (0..).zip(names.iter().map(String::as_str)).collect();
-    let mut producer =
-        source.producer_builder(schema()).compression(Compression::Plain).start().await.unwrap();
+    let mut producer = source
+        .producer_builder(schema())
+        .compression(Compression::Plain)
+        .packed_snapshots(false)
+        .start()
+        .await
+        .unwrap();
     published(producer.cycle(|writer| add(writer, &records)).await);
     producer.stop().await;
     let snapshot = source.objects("snapshots").await.remove(0);

@@ -206,6 +206,7 @@ async fn a_host_expands_patches_once_and_again_if_the_expansion_is_gone_or_wrong
     let mut producer = producer(&fixture, Deltas::Fields).await;
     let loader = VersionLoader::open(&fixture.dataset(), &fixture.mapped()).unwrap();
     let first = load(&fixture, &loader, 1).await;
+    let of_the_snapshot = expansions(&fixture);
     change(&mut producer, 10).await;
     change(&mut producer, 10).await;
     let moves = async || {
@@ -214,7 +215,8 @@ async fn a_host_expands_patches_once_and_again_if_the_expansion_is_gone_or_wrong
         assert_eq!(cities(&moved.loaded.state), expected(10, 2));
     };
     moves().await;
-    let found = expansions(&fixture);
+    let mut found = expansions(&fixture);
+    found.retain(|note| !of_the_snapshot.contains(note));
     let [(note, section), (other_note, other)] = &found[..] else { panic!("{found:?}") };
     // A note is written anew after each expansion.
     let inodes = || [note, other_note].map(|note| fs::metadata(note).unwrap().ino());

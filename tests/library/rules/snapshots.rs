@@ -184,6 +184,8 @@ async fn background_snapshots_are_compressed_more_unless_the_program_chooses_a_l
     for is_chosen in [false, true] {
         let fixture = Fixture::new();
         let builder = fixture.producer_builder(schema()).snapshot_every(1).background_snapshots(true);
+        // Packed rows leave little for a compression to save.
+        let builder = builder.packed_snapshots(false);
         let builder = if is_chosen { builder.compression(Compression::default()) } else { builder };
         let mut producer = builder.start().await.unwrap();
         let first = published(producer.cycle(|writer| add_many(writer, 9000)).await).bytes.snapshot.unwrap();

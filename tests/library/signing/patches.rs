@@ -19,9 +19,14 @@ fn expansions(directory: &Path) -> Vec<String> {
     notes.map(|note| note.split_whitespace().nth(1).unwrap().to_owned()).collect()
 }
 
+/// Unpacked rows would have notes too.
+async fn with_plain_snapshots() -> Site {
+    Site::with(|builder| builder.packed_snapshots(false)).await
+}
+
 #[tokio::test]
 async fn a_process_with_keys_has_expansions_of_its_own_that_are_named_by_digests() {
-    let site = Site::new().await;
+    let site = with_plain_snapshots().await;
     let keyless = consumer(&site.keyless()).memory(site.host("a")).start().await.unwrap();
     let checked = site.start("a").await.unwrap();
     publish(producer(&site.signing(OWNER)).deltas(Deltas::Fields), "three").await.unwrap();
@@ -38,7 +43,7 @@ async fn a_process_with_keys_has_expansions_of_its_own_that_are_named_by_digests
 
 #[tokio::test]
 async fn a_process_with_keys_expands_patches_onto_packed_rows_of_its_own() {
-    let (site, host) = (Site::new().await, folder_on_disk());
+    let (site, host) = (with_plain_snapshots().await, folder_on_disk());
     let builder = || consumer(&site.checked()).memory(Memory::Mapped(Some(host.path().into()))).packed(true);
     let checked = packed(builder().start().await.unwrap()).await;
     let [name] = &expansions(&host.path().join("signed"))[..] else { panic!("one shard has rows") };
@@ -54,7 +59,7 @@ async fn a_process_with_keys_expands_patches_onto_packed_rows_of_its_own() {
 /// No test can make other records with the same fingerprint. Other sections with the same records stand in for them.
 #[tokio::test]
 async fn an_equal_fingerprint_does_not_lead_a_process_with_keys_to_an_expansion() {
-    let site = Site::new().await;
+    let site = with_plain_snapshots().await;
     let mut owner = producer(&site.signing(OWNER)).deltas(Deltas::Fields).start().await.unwrap();
     for (name, snapshot) in [("there", false), ("two", true), ("there", false)] {
         let options = CycleOptions { snapshot, ..CycleOptions::default() };

@@ -37,9 +37,14 @@ impl Site {
 
     /// Has the signed versions "one" and "two", without patches. Their commits are entries 3 and 5.
     pub(super) async fn new() -> Self {
+        Self::with(|builder| builder).await
+    }
+
+    /// As [`Site::new`], with further settings for the first version.
+    pub(super) async fn with(configure: impl FnOnce(ProducerBuilder) -> ProducerBuilder) -> Self {
         let site = Self::empty();
         site.adopt().await;
-        publish(producer(&site.signing(OWNER)).deltas(Deltas::Rows), "one").await.unwrap();
+        publish(configure(producer(&site.signing(OWNER)).deltas(Deltas::Rows)), "one").await.unwrap();
         site.publish("two").await.unwrap();
         site
     }

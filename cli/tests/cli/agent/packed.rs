@@ -6,6 +6,13 @@ use std::path::Path;
 use super::{Reader, View, publish_next, published};
 use crate::support::Sandbox;
 
+/// A dataset with plain snapshots, which the agent packs itself.
+fn plain_dataset() -> Sandbox {
+    let (sandbox, options) = (Sandbox::new(), ["--type=Airport", "--key=icao", "--packed=false"]);
+    sandbox.publish("1.csv", "icao,name\nEDDF,Frankfurt\nLFPG,Paris\n", &options).succeeds();
+    sandbox
+}
+
 fn on_disk() -> tempfile::TempDir {
     fs::create_dir_all(env!("CARGO_TARGET_TMPDIR")).unwrap();
     tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap()
@@ -49,7 +56,7 @@ fn file_of<'v>(view: &'v View, place: &str) -> &'v String {
 
 #[test]
 fn a_second_view_of_the_same_content_names_the_packed_file() {
-    let (sandbox, state) = (published(), on_disk());
+    let (sandbox, state) = (plain_dataset(), on_disk());
     let mut first = reader(&sandbox, state.path(), "", "needs packed-rows\npacked yes");
     let (views, status) = settle(&mut first);
     let [plain, packed] = &views[..] else { panic!("{views:?}") };
@@ -79,7 +86,7 @@ fn a_second_view_of_the_same_content_names_the_packed_file() {
 
 #[test]
 fn the_setting_of_the_agent_applies_only_to_readers_that_know_packed_rows() {
-    let (sandbox, state) = (published(), on_disk());
+    let (sandbox, state) = (plain_dataset(), on_disk());
     for (variable, options, expected) in [
         ("true", "knows packed-rows", "packed"),
         ("1", "", ""),
@@ -95,8 +102,20 @@ fn the_setting_of_the_agent_applies_only_to_readers_that_know_packed_rows() {
 }
 
 #[test]
+fn a_new_dataset_gives_packed_rows_only_to_readers_that_know_them() {
+    let (sandbox, state) = (published(), on_disk());
+    for (variable, options, expected) in
+        [("", "knows packed-rows", "packed"), ("", "", ""), ("false", "knows packed-rows", "")]
+    {
+        let (views, status) = settle(&mut reader(&sandbox, state.path(), variable, options));
+        let is_packed = words(&views[0], "packed").is_some();
+        assert_eq!((&*status, is_packed), (expected, expected == "packed"), "{variable} {options}");
+    }
+}
+
+#[test]
 fn tmpfs_and_a_wrong_variable_fail_the_start() {
-    let (sandbox, state) = (published(), tempfile::tempdir_in("/dev/shm").unwrap());
+    let (sandbox, state) = (plain_dataset(), tempfile::tempdir_in("/dev/shm").unwrap());
     for (variable, reason) in [("1", "tmpfs"), ("nonsense", "HOLLOWCAST_PACKED")] {
         let line = reader(&sandbox, state.path(), variable, "knows packed-rows").line();
         assert!(line.starts_with("error invalid ") && line.contains(reason), "{line}");

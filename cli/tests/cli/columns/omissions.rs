@@ -19,8 +19,7 @@ fn private() -> Sandbox {
 #[track_caller]
 fn stays_private(sandbox: &Sandbox, price: u32, options: &[&str]) {
     let published = sandbox.publish("next.csv", &format!("id,price,cost\n1,{price},3\n"), options);
-    published
-        .fails(0, &["left out of Item: cost;", "--include cost", "older than 0.2.2 still need the option"]);
+    published.fails(0, &["left out of Item: cost;", "--include cost"]);
     assert!(!published.stderr.contains("warning"), "{published:?}");
     assert_eq!(records(sandbox), format!("{{'id':1,'price':{price}}}"));
 }

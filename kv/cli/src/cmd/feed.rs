@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use clap::builder::BoolishValueParser;
 use hollowcast::announce::flush;
 use hollowcast_cli_common::bus;
 use hollowcast_cli_common::time::positive_time;
@@ -54,6 +55,13 @@ pub(crate) struct Feed {
     /// Replace this newest version although it has foreign records: those that did not come from these namespaces of this cluster
     #[arg(long, value_name = "VERSION")]
     replace_version: Option<u64>,
+    /// Whether snapshots have packed rows, with which hosts start sooner and need less memory. The dataset
+    /// remembers this setting; a new one is packed
+    ///
+    /// Release 0.2.1 and older cannot read them, so pass `--packed=false` while any consumer, agent or mirror is that
+    /// old.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
+    packed: Option<bool>,
     /// Only remove a feed that no longer runs from `status`; the dataset stays
     #[arg(long)]
     forget: bool,
@@ -94,6 +102,7 @@ impl Feed {
         self.store.state.apply();
         file.http.listen = self.listen.unwrap_or(file.http.listen);
         file.store.extend(self.store.options);
+        let file = self.packed.into_iter().fold(file, FeedConfiguration::with_packed_snapshots);
         Ok(FeedConfiguration {
             dataset: self.dataset.unwrap_or(file.dataset),
             namespaces: if self.namespaces.is_empty() { file.namespaces } else { self.namespaces },

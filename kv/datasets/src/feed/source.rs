@@ -58,6 +58,10 @@ impl ChangeSource for ClusterSource {
         Ok(newest.and_then(|newest| self.continuation(newest)))
     }
 
+    fn packed_snapshots(&self) -> Option<bool> {
+        self.configuration.packed_snapshots()
+    }
+
     async fn copy(&mut self) -> Result<FullCopy<Self>> {
         tracing::info!("scanning all keys of cluster {:08x}", self.cluster);
         self.scans.inc();

@@ -43,8 +43,9 @@ fn river_key(id: u32) -> Vec<u8> {
 }
 
 impl Site {
+    /// A dataset with plain snapshots, which hosts pack themselves.
     async fn new(count: u32, deltas: Deltas) -> Self {
-        Self::with(count, |builder| builder.deltas(deltas)).await
+        Self::with(count, |builder| builder.deltas(deltas).packed_snapshots(false)).await
     }
 
     async fn with(count: u32, configure: impl FnOnce(ProducerBuilder) -> ProducerBuilder) -> Self {

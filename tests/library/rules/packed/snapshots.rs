@@ -95,7 +95,7 @@ async fn all_other_consumers_are_checked_at_their_start_and_rust_keeps_choosing(
 
 #[tokio::test]
 async fn a_consumer_chooses_its_form_once() {
-    let mut site = Site::with(400, |builder| builder).await;
+    let mut site = Site::with(400, |builder| builder.packed_snapshots(false)).await;
     let running = site.front_end().start().await.unwrap();
     site.producer = site.fixture.producer_builder(schema()).packed_snapshots(true).start().await.unwrap();
     site.change(1, 0..3, false).await;
@@ -119,8 +119,8 @@ async fn the_dataset_keeps_the_setting_and_each_change_has_a_snapshot() {
         let outcome = producer.cycle_with(options, |writer| add(writer, &[(1, name)])).await.unwrap();
         matches!(outcome, CycleOutcome::Published(_))
     };
-    assert!(publish(None, false, "Köln").await);
-    assert!(!publish(Some(false), false, "Köln").await);
+    assert!(publish(Some(false), false, "Köln").await);
+    assert!(!publish(None, false, "Köln").await);
     assert!(publish(Some(true), false, "Köln").await && !publish(Some(true), false, "Köln").await);
     assert!(publish(None, true, "Bonn").await && publish(None, false, "Ulm").await);
     fixture.snapshot_builder().build(None).await.unwrap();
@@ -130,8 +130,37 @@ async fn the_dataset_keeps_the_setting_and_each_change_has_a_snapshot() {
     fixture.verify().await.unwrap();
     let warnings = warnings.lock().unwrap();
     assert!(
-        matches!(&warnings[..], [only] if only.starts_with("from version 2 on") && only.ends_with("first"))
+        matches!(&warnings[..], [only] if only.starts_with("from version 2 on") && only.ends_with("snapshots off"))
     );
+}
+
+#[tokio::test]
+async fn a_new_dataset_is_packed_and_warns_only_of_an_older_consumer_that_reports() {
+    for reads_packed_snapshots in [None, Some(true), Some(false)] {
+        let (fixture, warnings) = (Fixture::new(), Arc::new(std::sync::Mutex::new(Vec::new())));
+        let told = Arc::clone(&warnings);
+        // The store dates the report by the real clock.
+        let dataset = fixture.dataset().with_environment(hollowcast::environment::Environment::default());
+        let builder = hollowcast::Producer::builder(&dataset, schema()).memory(Memory::Heap);
+        let builder = builder.warnings(move |text| told.lock().unwrap().push(text.to_owned()));
+        let mut producer = builder.start().await.unwrap();
+        if let Some(reads_packed_snapshots) = reads_packed_snapshots {
+            let mut message = capnp::message::Builder::new_default();
+            let mut report = message.init_root::<hollowcast::generated::report_capnp::report::Builder<'_>>();
+            report.set_name("shop");
+            report.set_host("edge-7");
+            report.set_dataset(&producer.state().dataset().0);
+            report.set_interval_ms(300_000);
+            report.set_reads_packed_snapshots(reads_packed_snapshots);
+            let bytes = capnp::serialize::write_message_to_words(&message);
+            dataset.put(&hollowcast::store::ObjectName::Report(7), bytes).await.unwrap();
+        }
+        published(producer.cycle(|writer| add(writer, &[(1, "Köln")])).await);
+        assert_eq!(formats(&fixture).await, [3]);
+        let warnings = warnings.lock().unwrap();
+        let named: Vec<_> = warnings.iter().map(|text| text.ends_with("are older: shop on edge-7")).collect();
+        assert_eq!(named, Vec::from_iter((reads_packed_snapshots == Some(false)).then_some(true)));
+    }
 }
 
 #[tokio::test]
@@ -156,7 +185,7 @@ async fn a_shard_that_would_hardly_shrink_stays_plain_beside_packed_ones() {
 #[tokio::test]
 async fn the_tasks_of_a_distributed_build_pack_their_shards() {
     let fixture = Fixture::on_disk();
-    let mut driver = Driver::start(fixture.producer_builder(schema()).packed_snapshots(true)).await.unwrap();
+    let mut driver = Driver::start(fixture.producer_builder(schema())).await.unwrap();
     let input = [Input::new("City", 4, (0..200).map(|id| city(id, &name(id, 0))))];
     published(build(&mut driver, &fixture.dataset(), &input).await);
     let consumer = fixture.quiet_consumer().memory(fixture.mapped()).unpacks_lookups().start().await.unwrap();

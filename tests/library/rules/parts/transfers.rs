@@ -176,7 +176,11 @@ mod busy {
     async fn a_part_prefers_its_share_of_a_snapshot_to_whole_deltas_semantics_16() {
         let fixture = Fixture::new();
         let text = |id: u32, turn: u32| format!("{id} {turn}{}", "x".repeat(1 << 20));
-        let builder = fixture.producer_builder(schema()).parts(4).compression(Compression::Plain);
+        let builder = fixture
+            .producer_builder(schema())
+            .parts(4)
+            .compression(Compression::Plain)
+            .packed_snapshots(false);
         let mut producer = builder.start().await.unwrap();
         published(
             producer.cycle(|writer| (0..20).try_for_each(|id| add(writer, &[(id, &text(id, 0))]))).await,

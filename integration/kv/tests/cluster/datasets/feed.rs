@@ -47,6 +47,28 @@ async fn a_feed_that_was_killed_ten_times_equals_a_scan() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_feed_packs_a_new_dataset_unless_it_opts_out() -> Result<()> {
+    let cluster = Cluster::start(1, 1).await?;
+    let folder = Folder::beside(&cluster)?;
+    let plain = folder.file("feed.toml", "packed_snapshots = false")?;
+    let turns: [(&[&str], bool); 4] = [
+        (&[], true),
+        (&["--config", &plain], false),
+        (&[], false),
+        (&["--config", &plain, "--packed"], true),
+    ];
+    for (turn, (options, is_packed)) in turns.into_iter().enumerate() {
+        let mut feed = cluster.feed(&folder.url, &[QUICKLY, options].concat()).await?;
+        let token = cluster.client.set("default", "turn", turn.to_string()).await?;
+        folder.consumer().await?.wait_for(token).await?;
+        feed.process.terminate().await?;
+        let versions: serde_json::Value = serde_json::from_str(&folder.run("versions", &["--json"]).await?)?;
+        assert_eq!(versions[0]["packed_snapshots"], is_packed, "turn {turn}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_feed_can_log_json() -> Result<()> {
     let cluster = Cluster::start(1, 1).await?;
     let folder = Folder::beside(&cluster)?;
