@@ -114,6 +114,9 @@ async fn a_batch_answers_in_the_order_of_its_keys() -> Result<()> {
     let prices: Vec<_> = basket.into_iter().map(|item| Some(item?.price)).collect();
     assert_eq!(prices, [Some(35.0), None, Some(19.0)]);
     assert!(state.get_many::<Item>([""; 0])?.is_empty());
+    let cheap: Vec<Item> = state.all_where("price", ..20.0)?.collect::<Result<_>>()?;
+    let kettles: Vec<Item> = state.all_where("title", "Kettle")?.collect::<Result<_>>()?;
+    assert_eq!((cheap.len(), cheap[0].price, kettles.len(), kettles[0].price), (1, 19.0, 1, 35.0));
     assert_refused(state.get_many::<Item>([None, Some(1), None]), &["keyed by [Text], not by"]);
     Ok(())
 }
