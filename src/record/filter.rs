@@ -8,11 +8,9 @@ use super::condition::{Amount, Asked};
 use super::plan::{Form, Node, Plan};
 use super::private::{Description, Mapped, Shape};
 use super::scalar::{expected, problem, within};
-use crate::format::sections::packed::Wanted;
 use crate::schema::{DefaultValue, Schema, Type};
-use crate::state::scan::{
-    ColumnField, ColumnTest, ColumnValue, Member, Number, Ranks, Scale, partition_point,
-};
+use crate::wire::column_field::{ColumnField, ColumnTest, ColumnValue};
+use crate::wire::rank::{Member, Number, Ranks, Scale, partition_point};
 use crate::wire::{StructReader, data_bits};
 
 /// A condition on a field, compiled for the schema of a plan.
@@ -23,7 +21,7 @@ pub(crate) struct FieldFilter<'p> {
     /// The test for the stored field, and one for each of its aliases.
     tests: Vec<Test>,
     /// The pointers that the tests read.
-    pub(crate) tested: Wanted,
+    pub(crate) tested: Vec<u16>,
 }
 
 /// The values of a stored field that match.
@@ -67,7 +65,7 @@ impl<'p> FieldFilter<'p> {
             nodes.clone().map(|node| Test::new(&plan.schema, node, kind, asked)).collect::<Mapped<_>>()?;
         let pointers =
             nodes.filter(|node| data_bits(&node.value_type).is_none()).map(|node| node.offset as u16);
-        Ok(Self { plan, position, tests, tested: Wanted::only(pointers) })
+        Ok(Self { plan, position, tests, tested: pointers.collect() })
     }
 
     /// Tells whether any record can match. None does if the version lacks the field.

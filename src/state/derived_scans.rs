@@ -84,6 +84,7 @@ impl State {
             table.note_scan();
         }
         let columns = filter.for_column().map(|(field, test)| (FieldColumns::new(table, field), test));
+        let tested = Wanted::only(filter.tested.iter().copied());
         let parts = table.scan_parts().take(if filter.can_match() { usize::MAX } else { 0 });
         let mut rows = parts.flat_map(move |part| {
             let mut selection = part.select();
@@ -95,7 +96,7 @@ impl State {
         Ok(std::iter::from_fn(move || {
             rows.find_map(
                 #[inline(always)]
-                |row| read_if(binding, row, &filter.tested, |record| filter.holds(record)),
+                |row| read_if(binding, row, &tested, |record| filter.holds(record)),
             )
         }))
     }

@@ -29,6 +29,7 @@ compile_error!("only little-endian targets are supported: records are read in pl
 mod arrange;
 mod builder;
 mod canonical;
+pub(crate) mod column_field;
 mod copy_error;
 mod damaged;
 mod dynamic;
@@ -49,6 +50,7 @@ mod measure;
 pub(crate) mod order;
 mod plan;
 mod pointer;
+pub(crate) mod rank;
 mod reader;
 mod record_builder;
 mod reference;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::{Message, escaped};
+use hollowcast::format::Manifest;
 use hollowcast::identity::user_and_host;
 use hollowcast::loader::Chain;
 use hollowcast::producer::{CycleOptions, Scope, Writer};
@@ -116,8 +117,8 @@ impl RulesVerb {
         show(revision.as_ref(), common.json)?;
         let stored = revision.map(|revision| revision.rules).unwrap_or_default();
         // Writers before 0.2.2 cannot continue a packed dataset, whatever its rules are. A new one will be packed.
-        let admits_older_writers = chain.entry().latest.is_some()
-            && !newest.as_ref().is_some_and(|newest| newest.has_packed_snapshots());
+        let admits_older_writers =
+            chain.entry().latest.is_some() && !newest.as_ref().is_some_and(Manifest::has_packed_snapshots);
         stored.iter().filter_map(|rule| obstacle(rule, admits_older_writers)).for_each(message);
         let schema = schema_for(&stored, schema, newest_schema(&dataset, &chain, common)).await;
         warn_of_spelling(&stored, schema.as_deref());

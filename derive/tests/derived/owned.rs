@@ -39,14 +39,19 @@ async fn start(builder: ConsumerBuilder) -> Result<(Consumer, TempDir)> {
     Ok((Box::pin(builder.memory(Memory::Mapped(Some(folder.path().into()))).start()).await?, folder))
 }
 
-fn count_rows(consumer: &Consumer, has: impl Fn(&Row<'_>) -> bool) -> u32 {
-    consumer.read().tables()[0].rows().filter(has).count() as u32
+fn packed_rows(consumer: &Consumer) -> u32 {
+    consumer.read().tables()[0].rows().filter(Row::is_packed).count() as u32
+}
+
+/// Counts the rows that have no plain form.
+fn only_packed_rows(consumer: &Consumer) -> u32 {
+    consumer.read().tables()[0].rows().filter(Row::lacks_plain_form).count() as u32
 }
 
 #[track_caller]
 fn assert_reads(state: &State, version: u32) {
     assert_eq!(state.get::<Owned>(3).unwrap().unwrap().value, value(3, version));
-    assert_eq!(state.find(Owned::VALUE, &value(9, version)).unwrap()[0].id, 9);
+    assert_eq!(state.find(Owned::VALUE, value(9, version)).unwrap()[0].id, 9);
     assert_eq!(state.sorted(Owned::VALUE).unwrap().count() as u32, COUNT);
     assert_eq!(
         state.all::<Owned>().unwrap().map(|item| item.unwrap().id).sum::<u32>(),
@@ -69,9 +74,9 @@ async fn only_a_program_whose_declared_structs_all_own_their_fields_stays_packed
     publish(&fixture, 1, true).await?;
     for (number, (choose, is_packed)) in choices.into_iter().enumerate() {
         let (consumer, _folder) = start(choose(fixture.consumer())).await?;
-        let packed_rows = count_rows(&consumer, |row| row.lacks_plain_form());
+        let count = only_packed_rows(&consumer);
         assert_eq!(
-            (consumer.packing().is_some(), packed_rows),
+            (consumer.packing().is_some(), count),
             (is_packed, u32::from(is_packed) * COUNT),
             "{number}"
         );
@@ -91,7 +96,7 @@ async fn owned_reads_and_deltas_unpack_nothing() -> Result<()> {
         assert_reads(&consumer.read(), 1);
         consumer.refresh().await?;
         assert_reads(&consumer.read(), 2);
-        assert_eq!(count_rows(&consumer, |row| row.lacks_plain_form()), COUNT - 5);
+        assert_eq!(only_packed_rows(&consumer), COUNT - 5);
     }
     Ok(())
 }
@@ -101,7 +106,7 @@ async fn a_dataset_with_plain_snapshots_stays_plain() -> Result<()> {
     let fixture = Fixture::new();
     publish(&fixture, 1, false).await?;
     let (consumer, _folder) = start(fixture.consumer().record::<Owned>()).await?;
-    assert_eq!((consumer.packing(), count_rows(&consumer, |row| row.is_packed())), (None, 0));
+    assert_eq!((consumer.packing(), packed_rows(&consumer)), (None, 0));
     Ok(())
 }
 
@@ -141,10 +146,7 @@ async fn the_first_borrowed_record_switches_to_plain_rows_for_good() -> Result<(
         for version in [2, 1] {
             consumer.pin(Version(version.into())).await?;
             assert_reads(&consumer.read(), version);
-            assert_eq!(
-                (call(&consumer.read()), count_rows(&consumer, |row| row.is_packed())),
-                (value(9, version), 0)
-            );
+            assert_eq!((call(&consumer.read()), packed_rows(&consumer)), (value(9, version), 0));
         }
     }
     Ok(())
@@ -155,10 +157,10 @@ async fn a_program_that_has_asked_for_packed_rows_keeps_them_when_it_borrows() -
     let fixture = Fixture::new();
     publish(&fixture, 1, true).await?;
     let (consumer, _folder) = start(fixture.consumer().record::<Owned>().packed(true)).await?;
-    assert_eq!(count_rows(&consumer, |row| row.lacks_plain_form()), COUNT);
+    assert_eq!(only_packed_rows(&consumer), COUNT);
     assert_eq!(consumer.read().get::<Borrowing>(9)?.unwrap().value, value(9, 1));
     publish(&fixture, 2, true).await?;
     consumer.refresh().await?;
-    assert_eq!(count_rows(&consumer, |row| row.is_packed()), COUNT - 5);
+    assert_eq!(packed_rows(&consumer), COUNT - 5);
     Ok(())
 }

@@ -3,9 +3,10 @@
 //! Each slot has a *code*: 0 for null, and else a number from 1 on that is in the order of the values. The codes are
 //! stored in *planes*. Plane `n` has bit `n` of each code, so a comparison takes one instruction for a word of a plane.
 
-use crate::format::sections::packed::{PackedRows, UnpackedRow};
+use crate::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
 use crate::state::base::BLOCKS_PER_TASK;
-use crate::state::scan::{Block, ColumnField, ColumnTest, ColumnValue, Scale, partition_point};
+use crate::state::scan::{Block, ColumnField, ColumnTest, ColumnValue, Scale};
+use crate::wire::rank::partition_point;
 
 /// The most bits of a code.
 const MOST_BITS: u32 = 32;
@@ -42,7 +43,7 @@ enum Steps {
 impl Column {
     /// Reads `field` in all rows. Returns `None` if its values do not suit a column, or if a row is damaged.
     pub(super) fn build(rows: &PackedRows, field: &ColumnField) -> Option<Self> {
-        let (wanted, mut row) = (field.wanted(), UnpackedRow::default());
+        let (wanted, mut row) = (Wanted::only(field.pointer()), UnpackedRow::default());
         let mut values = vec![None; rows.len() as usize];
         for slot in (0..rows.len()).filter(|slot| rows.is_populated(*slot)) {
             rows.unpack_in_order(slot, &wanted, &mut row).ok()?;

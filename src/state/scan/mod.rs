@@ -6,14 +6,11 @@
 //! columns. `docs/internals/packed-rows.md` describes those.
 
 mod field;
-mod rank;
 mod selection;
 
 use std::ops::Range;
 
-pub use field::{ColumnField, ColumnTest, ColumnValue, FieldColumns};
-pub(crate) use rank::partition_point;
-pub use rank::{Member, Number, Ranks, Scale};
+pub use field::FieldColumns;
 pub(super) use selection::Block;
 pub use selection::Selection;
 
@@ -22,6 +19,8 @@ pub use super::packed::ColumnOwner;
 use super::records::Records;
 use super::{Row, Table};
 use crate::index::bits::{SharedBits, ones};
+pub use crate::wire::column_field::{ColumnField, ColumnTest, ColumnValue};
+pub use crate::wire::rank::{Member, Number, Ranks, Scale};
 
 /// One of [`Table::parts`]: some blocks of 64 slots in a shard, or a section of the overlay.
 #[derive(Clone)]

@@ -50,8 +50,8 @@ async fn the_columns_of_a_shard_take_at_most_a_quarter_of_its_size() -> Result<(
     }
     let mut random = Random(2);
     let make = |id| {
-        let [a, b, c, d, e, f] = std::array::from_fn(|_| random.below(1 << 20) as u64);
-        Numbers { id, a, b, c, d, e, f, is_even: id % 2 == 0 }
+        let mut next = || random.below(1 << 20) as u64;
+        Numbers { id, a: next(), b: next(), c: next(), d: next(), e: next(), f: next(), is_even: id % 2 == 0 }
     };
     let (fixture, records) = (Fixture::new(), (0..3000).map(make).collect::<Vec<_>>());
     fixture.publish_packed(&records).await?;

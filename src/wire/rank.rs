@@ -4,8 +4,8 @@
 
 use std::ops::Range;
 
+use super::StructReader;
 use crate::schema::Type;
-use crate::wire::StructReader;
 
 /// Converts the bits of a type to ranks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
