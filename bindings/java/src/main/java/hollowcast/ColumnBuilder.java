@@ -3,6 +3,7 @@ package hollowcast;
 import hollowcast.ValueType.Kind;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.List;
 
 /**
  * Reads one field in all slots of a packed shard, and makes one column of it. It needs four bytes for each slot, and
@@ -81,10 +82,11 @@ final class ColumnBuilder {
         ValueType type = slot.type();
         var present = new BitSet(codes.length);
         divisor = type.kind() == Kind.FLOAT ? 1 : 0;
+        boolean[] isWanted = Slot.wordsOf(List.of(slot));
         for (int row = 0; row < codes.length; row++) {
-            Struct holder = record(row).holder(slot);
-            if (holder != null) {
-                long bits = holder.bits(slot);
+            long[] words = dataWords(row, isWanted);
+            if (words != null && slot.isPresentIn(words)) {
+                long bits = slot.bitsIn(words);
                 if (!(type.kind() == Kind.FLOAT ? addFloat(row, bits) : add(row, type.rank(bits)))) {
                     return null;
                 }
@@ -146,6 +148,16 @@ final class ColumnBuilder {
     private boolean fits(long last, long textBytes) {
         bytes = Column.bytesFor(codes.length, last) + textBytes;
         return bytes <= room;
+    }
+
+    /** Returns the wanted words of the struct that holds the field, or null if that is a nested one and absent. */
+    private long[] dataWords(int row, boolean[] isWanted) {
+        if (slot.outer() == null) {
+            return new Unpacker(section, section.positionWithoutPrefetch(row), null)
+                    .wantedWords(section.fields[0], Math.min((char) section.shape, isWanted.length), isWanted);
+        }
+        Struct nested = record(row).get(slot.outer(), Struct.class);
+        return nested == null ? null : nested.plainWords(isWanted.length);
     }
 
     /** Returns a record that reads its row, and no column. */

@@ -76,14 +76,12 @@ final class Columns {
     }
 
     /**
-     * Returns the column for a read in a loop, or null.
-     *
-     * @param opensRow whether the read would be the first in its row. Only those count, because a column saves little
-     *     in a row that is read anyway. So one pass builds at most {@link #READS_SHARE} columns, whatever it reads
+     * Returns the column for a read in a loop. If it returns null, the caller opens a row, which is counted. So one
+     * pass builds at most {@link #READS_SHARE} columns, whatever it reads.
      */
-    Column forLoop(PackedRows section, Slot slot, boolean opensRow) {
+    Column forLoop(PackedRows section, Slot slot) {
         Column column = known(slot);
-        return column != null ? column : count(section, slot, opensRow);
+        return column != null ? column : count(section, slot);
     }
 
     /** Returns a column that {@link #forLoop} has returned before, or null. */
@@ -92,9 +90,9 @@ final class Columns {
         return slot.number() < columns.length ? columns[slot.number()] : null;
     }
 
-    private Column count(PackedRows section, Slot slot, boolean opensRow) {
+    private Column count(PackedRows section, Slot slot) {
         Entry entry = entryOf(slot);
-        boolean isDue = opensRow && !entry.isTried && ++entry.reads > section.slots / READS_SHARE;
+        boolean isDue = !entry.isTried && ++entry.reads > section.slots / READS_SHARE;
         Column column = isDue ? values(section, slot) : entry.column;
         if (column != null) {
             Column[] more = Arrays.copyOf(found, Math.max(slot.number() + 1, found.length));

@@ -63,7 +63,7 @@ record PackedDecoder(Unpacker row, ObjectGraph graph) {
             ValuePlan value = field.value();
             int pointer = value.slot().offset();
             try {
-                if (!value.isPresent(words)) {
+                if (!value.slot().isPresentIn(words)) {
                     field.store(values, value.reading().absent());
                 } else if (known != null && pointer == known.pointer && value.step() == Step.TEXT) {
                     lastStart = known.start;

@@ -24,7 +24,8 @@ record PlainDecoder(ByteBuffer file, Unpacker packedRow, ObjectGraph graph) {
             int pointer = value.slot().offset();
             long target = pointer < shape >>> 16 ? Values.target(file, at + 8 * (dataWords + pointer)) : Values.NULL;
             try {
-                field.store(values, value.isPresent(words) ? read(value, target, depth + 1) : value.reading().absent());
+                field.store(values,
+                        value.slot().isPresentIn(words) ? read(value, target, depth + 1) : value.reading().absent());
             } catch (RuntimeException failure) {
                 throw field.explain(failure);
             }

@@ -1,6 +1,7 @@
 package hollowcast;
 
 import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -22,6 +23,37 @@ record Slot(Layout owner, int number, Slot outer, List<String> steps, ValueType 
         List<String> all = Stream.concat(steps.stream(), inner.steps.stream()).toList();
         return new Slot(owner, owner.numberOf(all), inner.outer == null ? this : then(inner.outer), all, inner.type,
                 inner.offset, inner.defaultBits, inner.defaultMessage, inner.conditions, inner.references, inner.label);
+    }
+
+    /** Tells for each data word, up to the last that is needed, whether one of some fields depends on it. */
+    static boolean[] wordsOf(List<Slot> slots) {
+        var words = new BitSet();
+        for (Slot slot : slots) {
+            if (!slot.type.isPointer()) {
+                words.set(slot.offset / 64);
+            }
+            for (int pair = 0; slot.conditions != null && pair < slot.conditions.length; pair += 2) {
+                words.set(slot.conditions[pair] / 8);
+            }
+        }
+        boolean[] isWanted = new boolean[words.length()];
+        words.stream().forEach(word -> isWanted[word] = true);
+        return isWanted;
+    }
+
+    /** Tells whether a struct with these data words has the field, which may be optional or in a union. */
+    boolean isPresentIn(long[] words) {
+        for (int pair = 0; conditions != null && pair < conditions.length; pair += 2) {
+            if ((char) (words[conditions[pair] >> 3] >>> 8 * conditions[pair]) != conditions[pair + 1]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns a value that is no pointer from the data words of its struct. */
+    long bitsIn(long[] words) {
+        return type.truncate(words[offset >>> 6] >>> offset ^ defaultBits);
     }
 
     /** Tells whether a text names the stored type, the logical type with or without its arguments, or both. */

@@ -2,6 +2,7 @@ package hollowcast;
 
 import hollowcast.ValueType.Kind;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -399,9 +400,15 @@ public final class Struct {
         return at < 0 ? packed.positionWithoutPrefetch(~at) : at;
     }
 
-    /** Returns the column of a field, if this is a packed row of a scan and its shard has one; or else null. */
+    /**
+     * Returns the column of a field, if this is a packed row of a scan and its shard has one; or else null. Only the
+     * first read of a row counts towards a new column, because one would save little in a row that is read anyway.
+     */
     Column column(Slot slot) {
-        return packed == null || at >= 0 ? null : packed.columns.forLoop(packed, slot, !wasRead);
+        if (packed == null || at >= 0) {
+            return null;
+        }
+        return wasRead ? packed.columns.known(slot) : packed.columns.forLoop(packed, slot);
     }
 
     private boolean isOwn(Slot slot) {
@@ -447,6 +454,13 @@ public final class Struct {
     /** Returns a word of the data section from a bit on. A row from before a field was added is narrower. */
     private long word(int bit, int width) {
         return packed == null ? plainWord(file, at, shape, bit) : unpacker().bits(bit, width);
+    }
+
+    /** Returns the first data words of a struct that is not packed. */
+    long[] plainWords(int count) {
+        long[] words = new long[count];
+        Arrays.setAll(words, place -> plainWord(file, at, shape, Long.SIZE * place));
+        return words;
     }
 
     private static long plainWord(ByteBuffer file, int at, int shape, int bit) {

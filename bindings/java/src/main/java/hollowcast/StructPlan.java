@@ -1,6 +1,5 @@
 package hollowcast;
 
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 
@@ -27,18 +26,7 @@ final class StructPlan {
                 .sorted(Comparator.comparingInt(field -> field.value().slot().offset())).toArray(FieldPlan[]::new);
         firstPointer = pointers.length == 0 ? Integer.MAX_VALUE : pointers[0].value().slot().offset();
         suitsColumns = pointers.length == 0 && data.length <= MOST_COLUMNS;
-        var words = new BitSet();
-        for (FieldPlan field : fields) {
-            Slot slot = field.value().slot();
-            if (!slot.type().isPointer()) {
-                words.set(slot.offset() / 64);
-            }
-            for (int pair = 0; slot.conditions() != null && pair < slot.conditions().length; pair += 2) {
-                words.set(slot.conditions()[pair] / 8);
-            }
-        }
-        wantedWords = new boolean[words.length()];
-        words.stream().forEach(word -> wantedWords[word] = true);
+        wantedWords = Slot.wordsOf(fields.stream().map(field -> field.value().slot()).toList());
     }
 
     /** Returns the values for an object from the columns of a record's shard, or null if it lacks one of them. */

@@ -39,23 +39,9 @@ record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePla
         return asked == Boolean.class ? Step.BOOLEAN : Step.GENERAL;
     }
 
-    /** Tells whether a struct with these data words has the field, which may be optional or in a union. */
-    boolean isPresent(long[] words) {
-        int[] conditions = slot.conditions();
-        for (int pair = 0; conditions != null && pair < conditions.length; pair += 2) {
-            if ((char) (words[conditions[pair] >> 3] >>> 8 * conditions[pair]) != conditions[pair + 1]) {
-                return false;
-            }
-        }
-        return true;
-    }
-
     /** Reads a field that is no pointer from the data words of its struct. */
     Object readData(long[] words, ObjectGraph graph) {
-        if (!isPresent(words)) {
-            return reading.absent();
-        }
-        return readBits(type.truncate(words[slot.offset() >>> 6] >>> slot.offset() ^ slot.defaultBits()), graph);
+        return slot.isPresentIn(words) ? readBits(slot.bitsIn(words), graph) : reading.absent();
     }
 
     /** Reads a value that is no pointer, and not null. */

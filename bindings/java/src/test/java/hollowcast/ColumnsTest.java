@@ -63,10 +63,10 @@ class ColumnsTest extends Fixture {
         return state.table("Row").parts[0].packed();
     }
 
-    /** Returns the column of a field if it has been built. */
+    /** Returns the column of a field if it has been built. It counts as one read. */
     private static Column built(State state, String field) {
         PackedRows section = sectionOf(state);
-        return section.columns.forLoop(section, state.table("Row").layout.get(field), false);
+        return section.columns.forLoop(section, state.table("Row").layout.get(field));
     }
 
     private static long years(Records records) {
