@@ -114,6 +114,11 @@ public final class Status {
         return hold().orElse(null);
     }
 
+    /** Returns {@link #packing}, or null. */
+    public String getPacking() {
+        return packing().orElse(null);
+    }
+
     /** Returns the message of {@link #failure}, or null. */
     public String getFailure() {
         return failure == null ? null : failure.getMessage();
