@@ -45,7 +45,11 @@ impl Consumer {
     #[must_use]
     pub fn packing(&self) -> Option<Packing> {
         let packer = self.shared.compactor.packer()?;
-        let is_finished = packer.is_finished.load(Ordering::Acquire) && self.read().is_packed();
+        let state = self.read();
+        if packer.disk.is_err() && state.has_only_plain_shards() {
+            return None;
+        }
+        let is_finished = packer.is_finished.load(Ordering::Acquire) && state.is_packed();
         Some(if is_finished { Packing::Finished } else { Packing::Running })
     }
 
@@ -122,6 +126,19 @@ impl Packer {
     /// Notes that the consumer has switched to plain rows for good.
     pub(super) fn retire(&self) {
         self.is_retired.store(true, Ordering::Release);
+    }
+
+    /// Warns if the host has `recorded` plain rows of a dataset with packed snapshots, and cannot pack them.
+    pub(super) fn warn_if_recorded_plain(&self, recorded: &State) {
+        if let Err(place) = &self.disk
+            && recorded.has_only_plain_shards()
+        {
+            tracing::warn!(
+                "the dataset has packed snapshots, but this host has recorded plain rows, and cannot pack them because \
+                 {place}; they stay plain until a compaction rewrites them; to load packed rows now, stop the consumers \
+                 of this host and delete the state directory"
+            );
+        }
     }
 
     /// Notes the state with which the consumer starts.

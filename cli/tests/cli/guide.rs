@@ -105,6 +105,10 @@ fn comparable(line: &str) -> String {
             words[at - 1] = "#".to_owned();
             words[at] = words[at].replace(&unit, if unit.ends_with('s') { "duration" } else { "size" });
         }
+        // The size of packed rows depends on the random seed of the keys.
+        if words[at..].iter().take(4).eq(["bytes", "a", "record;", "packed"]) {
+            words[at - 1] = "#".to_owned();
+        }
     }
     words.join(" ")
 }

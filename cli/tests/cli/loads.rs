@@ -114,7 +114,15 @@ fn the_limit_is_a_flag_and_a_variable_semantics_24() {
     let site = Site::new();
     let first = site.start(&[&WATCH[..], &["--state-limit", "1MB", "--poll", "100ms"]].concat());
     site.report_of(1, None);
-    site.publish(&(0..200).map(|id| format!("{id:x<10000}")).collect::<Vec<_>>().join("\n"));
+    // Packing cannot shrink random letters below the limits.
+    let mut random = 1_u64;
+    let mut letter = || {
+        random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+        char::from(b'a' + ((random >> 40) % 26) as u8)
+    };
+    let keys: Vec<String> =
+        (0..300).map(|_| std::iter::repeat_with(&mut letter).take(10_000).collect()).collect();
+    site.publish(&keys.join("\n"));
     let report = site.report_of(1, Some("trouble"));
     assert!(report.to_string().contains("limit of 1000000 bytes"), "{report}");
     first.terminate();

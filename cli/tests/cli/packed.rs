@@ -278,9 +278,7 @@ mod service {
 
             let scan = "/api/airports/Item?q=maker.code=3+red&sort=-price";
             assert_eq!(body(&packed, scan), body(&plain, scan));
-            until(|| {
-                (resident() > whole / 2).then_some(()).ok_or_else(|| "a scan reads plain rows".to_owned())
-            });
+            assert!(resident() < whole / 2, "the scan has read plain rows");
         }
 
         #[test]

@@ -8,6 +8,7 @@ use super::*;
 use crate::cache::served::tests::served_state;
 use crate::consumer::{CompactionThresholds, RefreshRoute, Wait};
 use crate::identifiers::DatasetId;
+use crate::producer::ProducerBuilder;
 use crate::schema::TypeFilter;
 use crate::state::testing::{message, schema};
 use crate::{Consumer, Dataset, ErrorKind, Producer, Version};
@@ -105,9 +106,14 @@ struct Site {
 impl Site {
     /// The disk holds `versions` versions and a half.
     async fn new(versions: u64) -> Self {
+        Self::with(versions, |builder| builder).await
+    }
+
+    async fn with(versions: u64, configure: fn(ProducerBuilder) -> ProducerBuilder) -> Self {
         let dataset =
             crate::store::faulty::dataset(&Arc::new(InMemory::new()), "items", Environment::system());
-        let mut producer = Producer::builder(&dataset, schema()).memory(Memory::Heap).start().await.unwrap();
+        let mut producer =
+            configure(Producer::builder(&dataset, schema())).memory(Memory::Heap).start().await.unwrap();
         change(&mut producer, 0..RECORDS).await;
         let (host, bytes) = (Host::new(), producer.state().memory_bytes());
         small_disk::limit(host.folder.path(), versions * bytes + bytes / 2);
@@ -140,7 +146,8 @@ async fn change(producer: &mut Producer, mut ids: Range<u64>) {
 
 #[tokio::test]
 async fn a_version_that_does_not_fit_names_its_size_and_no_blob_semantics_24() {
-    let mut site = Site::new(1).await;
+    // A packed snapshot would need room for both forms.
+    let mut site = Site::with(1, |builder| builder.packed_snapshots(false)).await;
     change(&mut site.producer, 0..RECORDS).await;
     let confirmed_at = site.consumer.confirmed_at();
     let error = site.consumer.refresh().await.unwrap_err();

@@ -58,6 +58,9 @@ impl Follower {
         if self.test(&loaded).await.is_err() {
             return Ok(false);
         }
+        if let Some(packer) = self.packer.as_ref().filter(|_| loaded.has_packed_snapshots()) {
+            packer.warn_if_recorded_plain(&loaded.state);
+        }
         if self.pinned.is_none_or(|version| version == loaded.state.version()) {
             self.field_watch.serve(&loaded.state);
         }

@@ -25,6 +25,12 @@ impl State {
         self.unpacked().next().is_none()
     }
 
+    /// Tells whether the bases have records, and none of their shards is packed.
+    pub(crate) fn has_only_plain_shards(&self) -> bool {
+        !self.tables.iter().any(|table| table.has_packed_rows())
+            && self.tables.iter().any(|table| table.base.records() > 0)
+    }
+
     /// Tells whether each table has the base and all steps that it has in `earlier`.
     pub(crate) fn extends(&self, earlier: &Self) -> bool {
         self.tables.iter().all(|table| earlier.held(table.name()).is_some_and(|before| table.extends(before)))

@@ -58,8 +58,8 @@ pub(in crate::cmd) struct VersionArgs {
     /// Maximum number of partitions (shards) per type: a power of two up to 64; see `serve --part`. The dataset remembers this setting, which is initially 1
     #[arg(long, value_name = "COUNT", value_parser = number_of_parts)]
     parts: Option<u32>,
-    /// Whether snapshots have packed rows, with which hosts start sooner and need less memory. The dataset
-    /// remembers this setting; a new one is packed
+    /// Whether snapshots have packed rows, which need less memory. The dataset remembers this setting; a new one is
+    /// packed
     ///
     /// Release 0.2.1 and older cannot read them, so pass `--packed=false` while any consumer, agent, mirror or writer
     /// is that old. Changing the setting makes a version with a snapshot. `HOLLOWCAST_PACKED` does not apply.

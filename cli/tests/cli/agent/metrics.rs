@@ -107,7 +107,7 @@ async fn a_meter_has_the_series_and_values_of_the_read_service() {
     let served = service.get("/metrics");
 
     let (meter, memory) = (Meter::new(None), Memory::Mapped(Some(sandbox.folder().join("own"))));
-    let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(memory);
+    let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(memory).packed(true);
     let consumer = Box::pin(builder.listener(Arc::clone(&meter) as _).start()).await.unwrap();
     let text = Meter::text(meter.families(&consumer));
     let (own, served) = (series(&text), series(&served));

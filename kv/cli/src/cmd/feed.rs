@@ -55,8 +55,8 @@ pub(crate) struct Feed {
     /// Replace this newest version although it has foreign records: those that did not come from these namespaces of this cluster
     #[arg(long, value_name = "VERSION")]
     replace_version: Option<u64>,
-    /// Whether snapshots have packed rows, with which hosts start sooner and need less memory. The dataset
-    /// remembers this setting; a new one is packed
+    /// Whether snapshots have packed rows, which need less memory. The dataset remembers this setting; a new one is
+    /// packed
     ///
     /// Release 0.2.1 and older cannot read them, so pass `--packed=false` while any consumer, agent or mirror is that
     /// old.

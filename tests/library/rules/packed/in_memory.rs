@@ -74,3 +74,19 @@ async fn a_recorded_plain_state_does_not_block_the_start_after_the_dataset_has_b
     assert!(is_packed(&consumer.read()));
     site.check(&consumer.read());
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_host_that_has_followed_the_switch_admits_its_plain_rows_until_a_compaction_packs_them() {
+    let (mut site, (_folder, [_, on_tmpfs])) =
+        (Site::with(300, |builder| builder.packed_snapshots(false)).await, places());
+    let running = site.front_end().memory(on_tmpfs.clone()).start().await.unwrap();
+    site.producer = site.fixture.producer_builder(schema()).packed_snapshots(true).start().await.unwrap();
+    site.change(1, 0..3, false).await;
+    running.refresh().await.unwrap();
+    drop(running);
+
+    let restarted = site.compacting().memory(on_tmpfs).start().await.unwrap();
+    assert_eq!((restarted.packing(), is_packed(&restarted.read())), (None, false));
+    site.cause_new_base(2, &restarted).await;
+    assert_has_only_packed_rows(&restarted);
+}
