@@ -83,10 +83,10 @@ go_programs() {
 }
 
 # The released test counts the allocations of all goroutines, so it also sees a message from the agent that arrives meanwhile.
-# A lookup that allocates would fail in every run.
+# A lookup that allocates would fail in every run. The releases wrote that test for plain rows.
 lookups_allocate_nothing() {
     for _ in 1 2 3 4 5; do
-        if ./trial.test -test.run AllocateNothing >allocations.log; then return; fi
+        if HOLLOWCAST_PACKED=false ./trial.test -test.run AllocateNothing >allocations.log; then return; fi
     done
     cat allocations.log >&2
     fail "lookups with released Go code allocate"

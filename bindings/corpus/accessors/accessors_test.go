@@ -166,8 +166,10 @@ func TestKeysOfAnotherPart(t *testing.T) {
 	equal(t, slices.Sorted(slices.Values(answered)), []int64{1, 2})
 }
 
+// A packed row must be unpacked for its lists and maps, so this holds only for plain rows.
 func TestNumbersAllocateNothing(t *testing.T) {
-	state, key, day, sum := openShop(t).State(), int64(1), uint16(63), 0.0
+	plain := open(t, "shop", shop.Require(), hollowcast.Pinned(2), hollowcast.Packed(false))
+	state, key, day, sum := plain.State(), int64(1), uint16(63), 0.0
 	equal(t, allocations(func() {
 		shop.NewItemTable(state).Get(key + 1000)
 		item, _ := shop.NewItemTable(state).Get(key)

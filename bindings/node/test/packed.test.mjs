@@ -25,7 +25,7 @@ function folderIn(t, parent) {
 const gauge = (consumer, name) =>
   consumer.metrics().find((family) => family.name === `hollowcast_dataset_${name}`)?.samples[0].value;
 
-test("lookups and changes read no plain row", ON_LINUX, async (t) => {
+test("lookups, changes and scans read no plain row", ON_LINUX, async (t) => {
   const dataset = await new Dataset(t).publish("Item", "id", ITEMS);
   const indexes = [
     { name: "shelf", type: "Item", fields: ["shelf", "id"], kind: "sorted" },
@@ -52,7 +52,8 @@ test("lookups and changes read no plain row", ON_LINUX, async (t) => {
   assert.ok(gauge(consumer, "resident_bytes") <= before);
 
   assert.equal([...items].length, ITEMS.length - 1);
-  await until("the plain rows of a scan", () => gauge(consumer, "resident_bytes") > plainBytes);
+  await setTimeout(200);
+  assert.ok(gauge(consumer, "resident_bytes") < plainBytes / 2);
 });
 
 test("the option prevails over the variable, also in a worker", ON_LINUX, async (t) => {

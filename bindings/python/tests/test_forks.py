@@ -34,6 +34,14 @@ def reach(consumer, version):
         time.sleep(0.01)
 
 
+def wait_for_seals():
+    """Waits for the check of the snapshot. Truncating a file while that reads it would end the process."""
+    deadline = time.monotonic() + 60
+    while not all(path.with_suffix(".seal").exists() for path in Path("small/segments").glob("*.seg")):
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
+
+
 def held_files():
     """Returns the sections that this process has mapped or open."""
     links = [os.path.realpath(link) for link in Path("/proc/self/fd").iterdir()]
@@ -170,6 +178,7 @@ def replace(path):
 def test_damaged_files_heal_with_the_next_version(fork, damage):
     def follow():
         consumer = hollowcast.open("items", state_dir="small", indexes="Item.n", poll=3600)
+        wait_for_seals()
         for path in Path("small/segments").glob("*.seg") if damage else ():
             path.chmod(0o600)
             damage(path)

@@ -121,8 +121,8 @@ def test_the_option_prevails_over_the_variable(disk, monkeypatch):
 @pytest.mark.filterwarnings("error")
 def test_a_new_dataset_is_packed_without_a_warning():
     hollowcast.publish("new", ITEMS[:9], key="id")
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, hollowcast.open("new", state_dir=disk) as consumer:
-        assert (consumer.packing, consumer["Item"]["item 7"]) == ("packed", ITEMS[7])
+    with hollowcast.open("new", state_dir="state") as consumer:
+        assert (consumer.packing, consumer["New"]["item 7"]) == ("packed", ITEMS[7])
 
 
 def test_a_packed_snapshot_is_served_packed_unless_the_program_chooses(disk):

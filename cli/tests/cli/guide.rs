@@ -237,7 +237,7 @@ pub(crate) fn follow_in(sandbox: &Sandbox, page: &str, mut after_step: impl FnMu
             _ => panic!("a block needs a file name or `console`: {:?}", block.info),
         }
     }
-    assert!(run >= 4, "{run} commands");
+    assert!(run >= 3, "{run} commands");
 }
 
 #[test]

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 
 class LookupTest extends Fixture {
     @Test
-    void aNumberAllocatesAtMostItsRecord() {
-        Table table = movies().open().state().table("Movie");
+    void aNumberOfAPlainRowAllocatesAtMostItsRecord() {
+        Table table = movies().open(builder -> builder.packed(false)).state().table("Movie");
         Field id = Field.of("id");
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long sum = table.get(1).getLong(id);
