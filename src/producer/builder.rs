@@ -246,8 +246,8 @@ impl ProducerBuilder {
 
     /// Sets whether snapshots have packed rows. Default: as in the newest version, and yes in a new dataset.
     ///
-    /// Such a snapshot is usually smaller, and a consumer of [packed rows](crate::consumer::ConsumerBuilder::packed) serves
-    /// its bytes as they are. Packing takes the producer longer than compressing.
+    /// Such a snapshot is usually smaller, and a consumer of [packed rows](crate::consumer::ConsumerBuilder::packed)
+    /// serves its bytes as they are. Packing takes the producer longer than compressing.
     ///
     /// Release 0.2.1 and older cannot read it, so pass `false` while any consumer, agent, mirror or writer is that
     /// old. The manifest keeps the choice. A new one is published even if no record has changed, in a version with a

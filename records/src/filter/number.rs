@@ -7,7 +7,8 @@ use hollowcast::wire::StructReader;
 
 use super::Operator;
 
-/// Compares an integer, bool or enum at its place in a word. Unlike a [`Number`] with its [`Ranks`], two such tests fit into the registers of a loop.
+/// Compares an integer, bool or enum at its place in a word. Unlike a [`Number`] with its [`Ranks`], two such tests
+/// fit into the registers of a loop.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct WordTest {
     word: u32,
@@ -54,7 +55,8 @@ impl WordTest {
     }
 }
 
-/// Returns the ranks for which a comparison with the value `bits` holds. NaN equals NaN, and is neither less nor greater than anything.
+/// Returns the ranks for which a comparison with the value `bits` holds. NaN equals NaN, and is neither less nor
+/// greater than anything.
 pub(super) fn matching_ranks(value_type: &Type, operator: Operator, bits: u64) -> Ranks {
     let scale = Scale::of(value_type);
     let (lowest, highest) = scale.ends();
@@ -73,7 +75,8 @@ pub(super) fn matching_ranks(value_type: &Type, operator: Operator, bits: u64) -
     }
 }
 
-/// Returns the integers below or above a number such as 2.5. Returns `None` for other types and operators, and for the text of an integer.
+/// Returns the integers below or above a number such as 2.5. Returns `None` for other types and operators, and for
+/// the text of an integer.
 pub(super) fn ranks_beside_fraction(value_type: &Type, operator: Operator, text: &str) -> Option<Ranks> {
     use Type::{Int8, Int16, Int32, Int64, UInt8, UInt16, UInt32, UInt64};
     let has_integers = matches!(value_type, Int8 | Int16 | Int32 | Int64 | UInt8 | UInt16 | UInt32 | UInt64);
