@@ -162,6 +162,11 @@ fn the_output_in_the_tutorial_is_right() {
 }
 
 #[test]
+fn the_output_on_the_page_on_how_it_works_is_right() {
+    follow(&page("docs/how-it-works.md"));
+}
+
+#[test]
 #[cfg_attr(not(feature = "parquet"), ignore = "needs the feature parquet")]
 fn the_output_on_the_pages_on_files_checks_and_filters_is_right() {
     for path in ["docs/files.md", "docs/tables.md", "docs/checks.md", "docs/filters.md"] {
@@ -262,6 +267,32 @@ mod busy {
     fn the_output_in_the_guide_to_rollouts_is_right() {
         follow(&page("docs/rollouts.md"));
         follow(&page("cli/tests/transcripts/rollouts.txt"));
+    }
+
+    /// Folders stand in for the buckets. `serve` is left out, because it never ends.
+    #[test]
+    fn the_commands_of_the_production_checklist_succeed() {
+        let sandbox = Sandbox::new();
+        sandbox.file("airports.csv", "icao,name,elevation,zip,opened\nEDDF,Frankfurt,364,60547,1936-07-08\n");
+        let mut shell = Shell { folder: sandbox.folder(), status: 0, exports: String::new() };
+        let mut succeed = |command: &str| {
+            let output = shell.run(command);
+            assert_eq!(shell.status, 0, "$ {command}\n{output}");
+        };
+        let checklist = page("docs/production.md").replace("\\\n", "").replace("s3://", "./");
+        let commands: Vec<&str> = blocks(&checklist)
+            .into_iter()
+            .flat_map(|block| block.lines)
+            .filter(|line| line.starts_with("hollowcast ") && !line.starts_with("hollowcast serve "))
+            .collect();
+        assert!(commands.len() >= 10, "{commands:?}");
+        for command in commands {
+            succeed(command);
+            if command.starts_with("hollowcast publish ") {
+                // The rehearsal needs a second version.
+                succeed("hollowcast set ./acme-data/airports EDDF name=Rhein-Main");
+            }
+        }
     }
 }
 

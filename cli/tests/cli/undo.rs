@@ -261,7 +261,7 @@ fn incident(options: &str) -> String {
 #[test]
 fn the_page_undoes_a_job_and_a_rollout() {
     let recipe = ["1. ", "2. ", "3. "].map(|heading| section("docs/undo.md", heading)).concat();
-    let take_back = section("docs/undo.md", "Versions that were taken back");
+    let take_back = section("docs/undo.md", "After an aborted rollout");
     follow_in(&Sandbox::new(), &(incident("") + &recipe), || {});
     follow_in(&Sandbox::new(), &(incident("--plan canary:1h,100%") + &take_back), || {});
 }

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import shutil
 import subprocess
 import tempfile
@@ -177,6 +178,33 @@ class Headers(unittest.TestCase):
         before = named(render("shop", values), "Deployment")
         values["controller"]["config"]["rollout"]["prometheus"][0]["headers"]["X-Scope-OrgID"] = "other"
         self.assertNotEqual(named(render("shop", values), "Deployment"), before)
+
+
+class FirstDeployment(unittest.TestCase):
+    """The files of docs/first-deployment.md fit the chart and each other."""
+
+    def setUp(self) -> None:
+        self.page = (CHART.parent.parent / "docs/first-deployment.md").read_text()
+        self.files = dict(re.findall(r"```yaml (\S+)\n(.*?)```", self.page, re.DOTALL))
+        self.values = yaml.safe_load(self.files["airports.yaml"])
+
+    def test_the_commands_name_objects_that_exist(self) -> None:
+        objects = [*render("hollowcast", self.values), *yaml.safe_load_all(self.files["checkout.yaml"])]
+        pods = [each["spec"]["template"]["spec"] for each in named(objects, "Deployment").values()]
+        accounts = {pod["serviceAccountName"] for pod in pods}
+        self.assertEqual(set(re.findall(r"^assign (\S+)", self.page, re.MULTILINE)), accounts)
+        self.assertLessEqual(accounts, set(named(objects, "ServiceAccount")))
+        for kind in "Deployment", "Service":
+            names = re.findall(rf"^kubectl .* {kind.lower()}/(\S+)", self.page, re.MULTILINE)
+            self.assertEqual(set(names), set(named(objects, kind)))
+
+    def test_each_role_gets_its_own_keys(self) -> None:
+        keys = yaml.safe_load(self.files["keys.yaml"])
+        values = self.values | keys | {role: self.values[role] | keys[role] for role in ("reader", "producer")}
+        deployments = named(render("hollowcast", values), "Deployment")
+        for role, secret in ("reader", "consumer-keys"), ("producer", "producer-keys"):
+            [container] = deployments[f"hollowcast-{role}"]["spec"]["template"]["spec"]["containers"]
+            self.assertEqual(container["envFrom"], [{"secretRef": {"name": secret}}])
 
 
 if __name__ == "__main__":
