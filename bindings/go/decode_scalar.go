@@ -62,6 +62,10 @@ func decodeNumberText(v Value, target reflect.Value) error {
 
 // decodeResizedFloat goes through the digits, so that a Float32 of 0.1 does not become 0.10000000149.
 func decodeResizedFloat(v Value, target reflect.Value) error {
+	if v.typ.width == 64 && roundsLikeItsDigits(v.bits) {
+		target.SetFloat(v.Float())
+		return nil
+	}
 	digits := strconv.AppendFloat(make([]byte, 0, 32), v.Float(), 'e', -1, v.typ.width)
 	number, err := strconv.ParseFloat(string(digits), target.Type().Bits())
 	if err != nil {

@@ -32,6 +32,12 @@ func (d destination) element(index int, size uintptr) destination {
 	return destination{unsafe.Add(d.address, uintptr(index)*size)}
 }
 
+// bytes returns the memory of the first count elements of a list of numbers, which has no pointers. The count must not
+// exceed the length from resetList.
+func (d destination) bytes(count int, size uintptr) []byte {
+	return unsafe.Slice((*byte)(d.address), uintptr(count)*size)
+}
+
 // text is for copyText, whose types all have the kind string.
 func (d destination) text() *string { return (*string)(d.address) }
 

@@ -72,3 +72,10 @@ func DamagedIndex(index *Index, toCells, toStarts uint32) *Index {
 	first.groups, first.starts = add(first.groups, toCells), add(first.starts, toStarts)
 	return &copied
 }
+
+// Verdict runs the test of an option such as [RequireStruct] on a state.
+func Verdict(option Option, state *State) error {
+	var all options
+	option(&all)
+	return all.tests[0](nil, state)
+}

@@ -145,7 +145,7 @@ func (f *filler) list(p *plan, v Value, to destination) (first error) {
 		return nil
 	}
 	inner := p.element.resolved()
-	for index := range length {
+	for index := copyNumbers(inner, v, elements, length); index < length; index++ {
 		var err error
 		if element, to := v.At(index), elements.element(index, inner.size); element.IsNull() {
 			err = decodeNull(to.value(inner.typ))

@@ -170,6 +170,7 @@ func Accept(test func(old, next *State) error) Option {
 // "timestamp", "decimal(9,2)". A field with a logical type also has its stored type. A "?" does not count.
 //
 // A field that the producer no longer writes is not refused, but logged once as a warning, and shown in [Status].
+// To check the struct that you read the records into, use [RequireStruct].
 func Require(typeName string, fields map[string]string) Option {
 	return Accept(func(_, next *State) error {
 		table := next.Table(typeName)

@@ -31,6 +31,9 @@ type plan struct {
 	// Behind an embedded pointer, the element is the field at this offset. An unexported pointer must not be set.
 	offset       uintptr
 	isUnexported bool
+	// isQuoted is set if decode reads a field with the option string, and narrowsFloat if it only rounds a Float64 to a
+	// float32.
+	isQuoted, narrowsFloat bool
 	// These have the wanted members for fillStruct, which need only the first dataWords of the data section.
 	numbers   []numberStep
 	steps     []step
@@ -127,6 +130,10 @@ func scalarPlan(stored *valueType, typ reflect.Type) *plan {
 		stored.kind == kindInt && zero.CanInt() && stored.width == typ.Bits(),
 		stored.kind == kindUint && zero.CanUint() && stored.width == typ.Bits():
 		return newPlan(copyBits, stored, typ)
+	case stored.kind == kindFloat && stored.width == 64 && typ.Kind() == reflect.Float32:
+		made := decoderPlan(stored, typ, decodeResizedFloat)
+		made.narrowsFloat = true
+		return made
 	case (stored.kind == kindInt || stored.kind == kindUint) && (zero.CanInt() || zero.CanUint()):
 		made := newPlan(resizeInteger, stored, typ)
 		made.limits = &valueType{kind: kindUint, width: typ.Bits()}

@@ -76,11 +76,13 @@ func stepsOf(stored *layout, typ reflect.Type) []step {
 	var folded, exact []step
 	fields := jsonfields.Visible(typ)
 	members := stored.members()
-	for _, field := range fields {
-		isStored := func(member member) bool { return strings.EqualFold(member.name, field.Name) }
-		if !field.IsOpaque && !slices.ContainsFunc(members, isStored) {
-			stored.noteMissing(field.Name, "any-case")
+	for _, field := range unmatchedFields(fields, members) {
+		spelling := "any-case"
+		// The agent must not find the member that another field of the struct has taken.
+		if slices.ContainsFunc(members, func(member member) bool { return strings.EqualFold(member.name, field.Name) }) {
+			spelling = "exact"
 		}
+		stored.noteMissing(field.Name, spelling)
 	}
 	for _, member := range members {
 		if at := fieldNamed(fields, member.name); at >= 0 && fields[at].Name == member.name {
@@ -103,6 +105,22 @@ func stepsOf(stored *layout, typ reflect.Type) []step {
 		}
 	}
 	return all
+}
+
+// unmatchedFields returns the fields of a Go struct that no member is read into.
+func unmatchedFields(fields []jsonfields.Field, members []member) (unmatched []jsonfields.Field) {
+	isMatched := make([]bool, len(fields))
+	for _, member := range members {
+		if at := fieldNamed(fields, member.name); at >= 0 {
+			isMatched[at] = true
+		}
+	}
+	for at, field := range fields {
+		if !isMatched[at] && !field.IsOpaque {
+			unmatched = append(unmatched, field)
+		}
+	}
+	return unmatched
 }
 
 // fieldNamed finds a field by its exact name, or else case-insensitively. It returns -1 if there is none.
@@ -130,7 +148,9 @@ func newStep(from member, owner reflect.Type, field jsonfields.Field) step {
 func fieldPlan(stored *valueType, field jsonfields.Field) *plan {
 	switch inner := jsonfields.Pointee(field.Type); {
 	case field.IsQuoted && (inner != reflect.TypeFor[time.Duration]() || logicalDecoder(stored, inner) == nil):
-		return decoderPlan(stored, field.Type, quotedDecoder(field.Type, decoderOf(stored, field.Type)))
+		made := decoderPlan(stored, field.Type, quotedDecoder(field.Type, decoderOf(stored, field.Type)))
+		made.isQuoted = true
+		return made
 	case field.Declared.IsExported():
 		return planOf(stored, field.Type)
 	case field.Type.Kind() == reflect.Pointer:
