@@ -2,6 +2,7 @@ package hollowcast;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
@@ -12,16 +13,26 @@ final class ClassReader {
     final FieldWatch fieldWatch;
     final Warnings warnings = new Warnings(Warnings::log);
     private final Map<List<Object>, Reading> fields = new ConcurrentHashMap<>();
+    private final Set<String> unfilled;
 
     ClassReader(Converters converters, boolean likeHollow, FieldWatch fieldWatch) {
+        this(converters, likeHollow, fieldWatch, Set.of());
+    }
+
+    private ClassReader(Converters converters, boolean likeHollow, FieldWatch fieldWatch, Set<String> unfilled) {
+        this.unfilled = unfilled;
         this.fieldWatch = fieldWatch;
         this.converters = converters;
         this.likeHollow = likeHollow;
     }
 
-    /** Returns a reader with the same options for another schema. */
-    ClassReader withoutPlans() {
-        return new ClassReader(converters, likeHollow, fieldWatch);
+    /** Returns a reader with the same options and no plans, for versions that do not populate these fields. */
+    ClassReader withUnfilled(List<String> names) {
+        return new ClassReader(converters, likeHollow, fieldWatch, Set.copyOf(names));
+    }
+
+    boolean isUnfilled(Slot slot) {
+        return unfilled.contains(slot.toString());
     }
 
     /** Returns a source of functions that read structs. The results of one function share what they refer to. */

@@ -214,13 +214,17 @@ public final class ConsumerBuilder {
     }
 
     /**
-     * Refuses versions whose schema {@link State#table(Class)} cannot read into a class.
+     * Refuses versions that {@link State#table(Class)} cannot read into a class: the schema does not fit, or a
+     * primitive field is {@linkplain State#unfilledFields no longer populated}, so that every lookup would throw.
+     *
+     * <p>A consumer that refuses a rollback keeps the bad version. To follow a rollback to a version from before a
+     * field was added, declare that field with a boxed type, or give it an initial value other than 0 or false.
      *
      * <p>It also logs one warning for each stored constant that an enum of the class lacks, because reading such a
      * record throws. For that it reads the enums of all records at the start, and later those of the changed ones.
      */
     public ConsumerBuilder require(Class<?> type) {
-        return accept((old, next) -> next.table(type)).accept(new EnumCheck(type));
+        return accept((old, next) -> next.table(type)).accept(new UnfilledCheck(type)).accept(new EnumCheck(type));
     }
 
     /** Reads fields and takes keys of a class that the producer has stored with this converter. */
@@ -308,7 +312,7 @@ public final class ConsumerBuilder {
         var classes = new ClassReader(converters, likeHollow, new FieldWatch());
         return new Consumer(new Follower.Options(lines, pinned, hasName, hasPart, socket, program, all,
                 List.copyOf(checks), List.copyOf(changeListeners), List.copyOf(failureListeners), forcesCollections,
-                classes::withoutPlans), timeout);
+                classes), timeout);
     }
 
     /** Reads the variable here, because a sidecar has other variables than this program. */

@@ -81,7 +81,7 @@ interface Filter {
     /** Tests a decimal that is stored as a text. It has no column. */
     private static Filter decimals(Slot slot, Predicate<BigDecimal> finite, Predicate<Double> other) {
         return part -> Sieve.ofRecords(part, record -> {
-            String text = record.storedText(slot);
+            String text = record.getString(slot);
             Object number = text == null ? null : slot.type().logical().parse(text);
             return number instanceof BigDecimal exact ? finite.test(exact)
                     : number != null && other.test((Double) number);

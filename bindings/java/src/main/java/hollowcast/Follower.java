@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.Supplier;
 
 /** The thread of a consumer, which talks to one agent after the other. */
 final class Follower {
@@ -45,11 +44,11 @@ final class Follower {
     record Options(String hello, long pinned, boolean hasName, boolean hasPart, Path socket, Path program,
             List<String> arguments, List<Consumer.Check> checks, List<BiConsumer<State, State>> changeListeners,
             List<java.util.function.Consumer<HollowcastException>> failureListeners, boolean forcesCollections,
-            Supplier<ClassReader> classes) { }
+            ClassReader classes) { }
 
     Follower(Options options) {
         this.options = options;
-        fieldWatch = options.classes.get().fieldWatch;
+        fieldWatch = options.classes.fieldWatch;
         pinned = options.pinned;
         mappings = new Mappings(options.forcesCollections ? Collector.OF_PROCESS : new Collector());
     }

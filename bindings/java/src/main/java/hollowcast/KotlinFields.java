@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 /** Warns of the fields of Kotlin classes that do not get the values which their source code suggests. */
 record KotlinFields(Warnings warnings, Converters converters) {
     private static final String DURATION = "kotlin.time.Duration";
+    private static final Set<String> UNSIGNED_LONGS = Set.of("kotlin.ULong", "kotlin.ULongArray");
     private static final Pattern UNSIGNED = Pattern.compile("kotlin\\.U(Byte|Short|Int|Long)(Array)?");
     private static final String NULL_ADVICE =
             ", and is read as null in spite of its Kotlin type and any default; declare it as nullable";
@@ -24,10 +25,27 @@ record KotlinFields(Warnings warnings, Converters converters) {
         if (DURATION.equals(found)) {
             warnings.once(place + " holds a " + found + ", which is read and published as its internal bits, so it"
                     + " differs from a stored duration or count; declare it as java.time.Duration");
-        } else if (found != null && !(found.equals("kotlin.ULong") && isUInt64(stored))) {
+        } else if (found != null && !(UNSIGNED_LONGS.contains(found) && isUInt64(stored))) {
             warnings.once(place + " holds a " + found + ", which is read and published as a signed number, so large"
                     + " and negative values are wrong or throw; declare it as a wider signed type");
         }
+    }
+
+    /**
+     * Returns the type that a field is read from. A ULong is compiled to a {@code long} with the same bits, so for that
+     * field a UInt64 counts as an Int64.
+     */
+    static ValueType seenBy(Property property, ValueType stored) {
+        if (!isUInt64(stored)) {
+            return stored;
+        }
+        Field field = property.field();
+        String holder = Objects.requireNonNullElse(inlinedClass(field), field.getDeclaringClass().getName());
+        return UNSIGNED_LONGS.contains(holder) ? signed(stored) : stored;
+    }
+
+    private static ValueType signed(ValueType stored) {
+        return stored.isUInt64() ? ValueType.plain("Int64", "") : ValueType.list(signed(stored.element()), "", "");
     }
 
     /** Warns of the fields that are not among {@code read}, if no constructor will give them their initial values. */
@@ -70,7 +88,7 @@ record KotlinFields(Warnings warnings, Converters converters) {
     }
 
     private static boolean isUInt64(ValueType stored) {
-        return stored != null && (stored.name().equals("UInt64") || isUInt64(stored.element()));
+        return stored != null && (stored.isUInt64() || isUInt64(stored.element()));
     }
 
     private static boolean isMisread(String className) {

@@ -84,14 +84,27 @@ final class Layout {
         return found;
     }
 
-    /** Returns the field for one of a class, or null. If no name is equal, the only similar one counts. */
+    /**
+     * Returns the field for one of a class, or null. If no name is equal, a similar one counts.
+     *
+     * @throws IllegalArgumentException if several names are similar
+     */
     Slot match(String field) {
         Slot equal = find(field);
         if (equal != null) {
             return equal;
         }
         List<Slot> similar = slots.stream().filter(slot -> isSimilar(slot.name(), field)).toList();
-        return similar.size() == 1 ? similar.get(0) : null;
+        if (similar.size() > 1) {
+            throw new IllegalArgumentException(field + " matches several fields of " + name + ", "
+                    + similar.stream().map(Slot::name).toList() + "; spell it exactly like the field that you mean");
+        }
+        return similar.isEmpty() ? null : similar.get(0);
+    }
+
+    /** Tells whether a name is similar to that of a group. The agent takes such a name for all fields in the group. */
+    boolean hasGroup(String field) {
+        return slots.stream().anyMatch(slot -> slot.steps().size() > 1 && isSimilar(slot.steps().get(0), field));
     }
 
     /** Compares names without case and separators, so that {@code unit_price} is {@code unitPrice}. */

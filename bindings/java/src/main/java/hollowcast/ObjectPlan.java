@@ -9,10 +9,14 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /** Builds the objects of one class from the structs of one layout. */
 final class ObjectPlan {
+    /** Is read in place of a value if the field is to keep what the constructor has given it. */
+    static final Object INITIAL_VALUE = new Object();
+
     final Class<?> type;
     /** Whether a field may lead to a reference. It is assumed until all fields are known. */
     boolean refers = true;
@@ -47,7 +51,7 @@ final class ObjectPlan {
         List<RecordComponent> all = type.isRecord() ? List.of(type.getRecordComponents()) : List.of();
         components = all.stream().map(RecordComponent::getName).toList();
         for (RecordComponent component : all) {
-            presets.add(new Preset(presets.size(), Array.get(Array.newInstance(component.getType(), 1), 0)));
+            presets.add(new Preset(presets.size(), zeroOf(component.getType())));
         }
         constructor = type.isRecord() ? Instances.canonical(type) : null;
         blank = type.isRecord() ? null : Instances.blank(type);
@@ -66,6 +70,15 @@ final class ObjectPlan {
             }
             return plan.build(values);
         }, null, only.references(), only.enums());
+    }
+
+    /** Tells whether a new object has a value other than null, 0 or false in a field. A record never has. */
+    boolean hasInitialValue(Property property) {
+        return blank != null && !Objects.equals(property.get(blank.get()), zeroOf(property.type().raw()));
+    }
+
+    private static Object zeroOf(Class<?> type) {
+        return Array.get(Array.newInstance(type, 1), 0);
     }
 
     /** Adds a field that is read from a slot of the struct itself. */
@@ -155,7 +168,7 @@ final class ObjectPlan {
         try {
             for (int position = 0; position < values.length; position++) {
                 Setter setter = setters.get(position);
-                if (stage == null || setter.stage == stage) {
+                if ((stage == null || setter.stage == stage) && values[position] != INITIAL_VALUE) {
                     setter.field.set(object, values[position]);
                 }
             }

@@ -8,6 +8,7 @@ import java.util.Date;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,8 @@ final class Planner {
 
     /** The plans of the records that references lead to. */
     final Map<ObjectPlan, Table> referenced = new LinkedHashMap<>();
+    /** Explains each primitive field that would get null, because the version does not populate it. */
+    final Set<String> unfilledPrimitives = new LinkedHashSet<>();
     private final ClassReader reader;
     /** Is null if references are not followed. */
     private final State state;
@@ -54,20 +57,63 @@ final class Planner {
             Slot slot = layout.match(property.name());
             if (slot != null) {
                 reader.fieldWatch.noteRead(slot);
-                kotlin.checkType(property, field, slot.type());
-                plan.bind(property, slot, value(property.type(), slot, slot.type(), field),
-                        kotlin.nullWarning(property, field));
+                bind(plan, property, slot, field);
                 read.add(property.field());
             } else if (!Annotations.isTransient(type, property)) {
-                plan.bindMissing(property, missing(property, layout, field));
+                bindMissing(plan, property, layout, field);
                 reader.fieldWatch.name(layout.name, property.name(), "similar");
-                kotlin.checkMissing(property, field);
                 read.add(property.field());
             }
         }
         kotlin.checkSkippedConstructor(type.raw(), read);
         plan.complete();
         return plan;
+    }
+
+    private void bind(ObjectPlan plan, Property property, Slot slot, String field) {
+        Reading reading = property(property, slot, slot.type(), field);
+        if (reader.isUnfilled(slot) && plan.hasInitialValue(property)) {
+            reading = reading.then(Reading.UNCHANGED, ObjectPlan.INITIAL_VALUE);
+        } else if (reader.isUnfilled(slot) && slot.canBeNull() && property.type().raw().isPrimitive()
+                && reading.absent() == null) {
+            unfilledPrimitives.add(field + " cannot be null, but the version does not populate " + slot + ", so "
+                    + remedy(plan, property));
+        }
+        plan.bind(property, slot, reading, kotlin.nullWarning(property, field));
+    }
+
+    /** A version from before a field was added lacks it. Only an Optional says that the class expects that. */
+    private void bindMissing(ObjectPlan plan, Property property, Layout layout, String field) {
+        Class<?> type = property.type().raw();
+        Converter converter = JdkValues.CONVERTERS.forClass(type);
+        Object absent = type == Optional.class ? Optional.empty() : converter == null ? null : converter.absent;
+        boolean keepsInitialValue = plan.hasInitialValue(property);
+        String message = field + " is not among the fields of " + layout.name + ", "
+                + layout.slots.stream().map(Slot::name).toList();
+        if (type.isPrimitive() && !keepsInitialValue) {
+            throw new IllegalArgumentException(message + "; rename it, or " + remedy(plan, property));
+        } else if (layout.hasGroup(property.name())) {
+            reader.warnings.once(message + ", and gets no value, because a group cannot be read into a class;"
+                    + " read its fields from a Struct");
+        } else if (absent == null && reader.fieldWatch.mayExplain(layout.name + "." + property.name())) {
+            reader.warnings.once(message + (keepsInitialValue ? ", and keeps its initial value"
+                    : ", and is read as null") + "; rename it, or declare it as Optional");
+        }
+        if (!keepsInitialValue) {
+            plan.bindMissing(property, absent);
+            kotlin.checkMissing(property, field);
+        }
+    }
+
+    /** Tells how a primitive field can do without a stored value. */
+    private static String remedy(ObjectPlan plan, Property property) {
+        return "declare it as " + Scalars.boxed(property.type().raw()).getSimpleName() + (plan.type.isRecord() ? ""
+                : ", or give it an initial value other than 0 or false and a constructor without arguments");
+    }
+
+    private Reading property(Property property, Slot slot, ValueType stored, String place) {
+        kotlin.checkType(property, place, stored);
+        return value(property.type(), slot, KotlinFields.seenBy(property, stored), place);
     }
 
     /** {@code stored} is the type of the slot, or of its elements. */
@@ -124,8 +170,7 @@ final class Planner {
                 && reader.converters.forClass(fields.get(0).type().raw()) == null) {
             throw misfit(type, stored, place);
         }
-        Reading only = value(fields.get(0).type(), slot, stored, place);
-        kotlin.checkType(fields.get(0), place, stored);
+        Reading only = property(fields.get(0), slot, stored, place);
         kotlin.checkSkippedConstructor(type.raw(), Set.of(fields.get(0).field()));
         return ObjectPlan.wrapper(type.raw(), fields.get(0), only);
     }
@@ -134,9 +179,14 @@ final class Planner {
         if (stored.kind() != Kind.LIST || type.isMap() && stored.element().kind() != Kind.STRUCT) {
             throw misfit(type, stored, place);
         }
-        Reading content = type.isMap() ? map(type, slot, stored, place)
-                : list(value(type.element(0, place), slot, stored.element(), place));
-        return content.then(Containers.builder(type, place), null);
+        if (type.isMap()) {
+            return map(type, slot, stored, place).then(Containers.builder(type, place), null);
+        }
+        JavaType declared = type.element(0, place);
+        // For a primitive, this only checks that the stored elements fit.
+        Reading element = value(declared, slot, stored.element(), place);
+        return declared.raw().isPrimitive() ? PrimitiveArrays.reading(declared.raw(), stored.element())
+                : list(element).then(Containers.builder(type, place), null);
     }
 
     private static Reading list(Reading element) {
@@ -172,21 +222,6 @@ final class Planner {
                 value.checkEnums(pair, check);
             }
         });
-    }
-
-    /** A version from before a field was added lacks it. Only an Optional says that the class expects that. */
-    private Object missing(Property property, Layout layout, String field) {
-        Class<?> type = property.type().raw();
-        Converter converter = JdkValues.CONVERTERS.forClass(type);
-        Object absent = type == Optional.class ? Optional.empty() : converter == null ? null : converter.absent;
-        String message = field + " is not among the fields of " + layout.name + ", "
-                + layout.slots.stream().map(Slot::name).toList();
-        if (type.isPrimitive()) {
-            throw new IllegalArgumentException(message + "; rename it, or declare it as a class that can be null");
-        } else if (absent == null && reader.fieldWatch.mayExplain(layout.name + "." + property.name())) {
-            reader.warnings.once(message + ", and is read as null; rename it, or declare it as Optional");
-        }
-        return absent;
     }
 
     private static boolean hasFields(JavaType type) {

@@ -50,6 +50,9 @@ final class ScalarReadings {
         Class<?> wanted = Scalars.boxed(declared);
         Reading reading = wanted.isEnum() ? enumeration(wanted, stored, place)
                 : InetAddress.class.isAssignableFrom(wanted) ? Reading.of(InetAddress.class, wanted::cast)
+                : wanted == Long.class && stored.isUInt64() ? Reading.of(Long.class, ScalarReadings::signed)
+                : wanted == Float.class && stored.kind() == Kind.FLOAT && stored.width() == Double.SIZE
+                        ? Reading.of(Double.class, ScalarReadings::toFloat)
                 : DERIVED.getOrDefault(wanted, Reading.of(wanted));
         if (Values.fits(stored, reading.asked())) {
             return reading;
@@ -57,6 +60,23 @@ final class ScalarReadings {
         Function<String, Object> parser = PARSERS.get(reading.asked());
         return parser == null || stored.kind() != Kind.TEXT || stored.logical() != null ? null
                 : Reading.of(String.class, text -> reading.read(parser.apply(text), null));
+    }
+
+    /** Rounds a number, and throws if it would become infinite. */
+    static float toFloat(double number) {
+        float rounded = (float) number;
+        if (Float.isInfinite(rounded) && Double.isFinite(number)) {
+            throw new IllegalArgumentException(number + " is too large for a float; read a double");
+        }
+        return rounded;
+    }
+
+    private static Object signed(Long unsigned) {
+        if (unsigned < 0) {
+            throw new IllegalArgumentException(
+                    Long.toUnsignedString(unsigned) + " is too large for a long; read a BigInteger");
+        }
+        return unsigned;
     }
 
     private static Reading enumeration(Class<?> type, ValueType stored, String place) {

@@ -8,7 +8,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
-/** The enums and structs of a view. States share it for as long as its hash stays the same. */
+/**
+ * The enums and structs of a view. States share it for as long as its hash and the unfilled fields stay the same,
+ * because the plans for classes depend on both.
+ */
 final class Schema {
     final String hash;
     private final ClassReader reader;

@@ -51,6 +51,11 @@ record Slot(Layout owner, int number, Slot outer, List<String> steps, ValueType 
         return true;
     }
 
+    /** Tells whether a row can store that the field has no value. Any other field then reads as its default. */
+    boolean canBeNull() {
+        return type.isPointer() || conditions != null;
+    }
+
     /** Returns a value that is no pointer from the data words of its struct. */
     long bitsIn(long[] words) {
         return type.truncate(words[offset >>> 6] >>> offset ^ defaultBits);

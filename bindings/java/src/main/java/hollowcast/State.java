@@ -44,7 +44,7 @@ public final class State {
     State(List<Line> lines, Schema schema, Map<String, ByteBuffer> files, Map<String, String> tags,
             Map<String, Table> tables, Map<String, Index> indexes, Map<String, IntervalIndex> intervals) {
         Line view = lines.get(0);
-        unfilled = find(lines, "unfilled").map(line -> line.textsFrom(1)).orElse(List.of());
+        unfilled = unfilledIn(lines);
         readsUnfilled = find(lines, "reads-unfilled").map(line -> line.textsFrom(2)).orElse(null);
         version = view.number(1);
         dataset = view.word(2);
@@ -55,6 +55,10 @@ public final class State {
         this.tables = new HashMap<>(tables);
         this.indexes = new HashMap<>(indexes);
         this.intervals = new HashMap<>(intervals);
+    }
+
+    static List<String> unfilledIn(List<Line> view) {
+        return find(view, "unfilled").map(line -> line.textsFrom(1)).orElse(List.of());
     }
 
     private static Optional<Line> find(List<Line> lines, String verb) {

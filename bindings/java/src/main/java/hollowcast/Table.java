@@ -158,7 +158,7 @@ public final class Table implements Records {
 
     /**
      * Finds the records in which a field has a value, in no particular order. It needs no index: it tests all records,
-     * but reads only the matches. Null never matches.
+     * but reads only the matches. Null never matches, and an unset Text has the default that the schema gives it.
      *
      * @param field a text, number, enum or Bool. The name may be dotted, and {@code unitPrice} also finds
      *     {@code unit_price}

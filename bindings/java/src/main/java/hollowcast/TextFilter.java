@@ -2,12 +2,19 @@ package hollowcast;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Passes the records in which a Text consists of some bytes. */
+/** Passes the records in which a Text consists of some bytes. An unset Text counts as its default, if it has one. */
 record TextFilter(Slot slot, byte[] bytes) implements Filter {
     @Override
     public Sieve in(Part part) {
+        ByteBuffer message = slot.defaultMessage();
+        if (message != null && Values.hasBytes(slot.type(), message, Values.target(message, 0), bytes, 0)) {
+            // A column cannot tell an unset Text from a member of a union that is not present, which stays null.
+            return Sieve.ofRecords(part,
+                    record -> record.isNull(slot) ? record.holder(slot) != null : record.hasText(slot, bytes, 0));
+        }
         Sieve inRows = Sieve.ofRecords(part, record -> record.hasText(slot, bytes, 0));
         PackedRows section = part.packed();
         var text = new String(bytes, UTF_8);

@@ -10,11 +10,15 @@ import java.nio.ByteBuffer;
  * @param element the plan for the elements in the step LIST; otherwise null
  */
 record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePlan element) {
-    /** GENERAL is the slow step, which can read any value. The others are shortcuts for common ones. */
-    enum Step { LONG, INT, DOUBLE, BOOLEAN, TEXT, OBJECT, LIST, GENERAL }
+    /**
+     * GENERAL is the slow step, which can read any value. UNLESS_DEFAULT is the same for an unfilled number that cannot
+     * be null, and takes its default for null. The others are shortcuts for common values.
+     */
+    enum Step { LONG, INT, DOUBLE, BOOLEAN, TEXT, OBJECT, LIST, UNLESS_DEFAULT, GENERAL }
 
     static ValuePlan of(Slot slot, ValueType type, Reading reading) {
-        Step step = stepFor(type, reading);
+        boolean hidesNull = reading.absent() == ObjectPlan.INITIAL_VALUE && !slot.canBeNull();
+        Step step = hidesNull ? Step.UNLESS_DEFAULT : stepFor(type, reading);
         return new ValuePlan(step, slot, type, reading,
                 step == Step.LIST ? of(slot, type.element(), reading.element()) : null);
     }
@@ -54,6 +58,8 @@ record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePla
             return reading.finish(type.toDouble(bits), graph);
         } else if (step == Step.BOOLEAN) {
             return reading.finish(bits != 0, graph);
+        } else if (step == Step.UNLESS_DEFAULT && bits == type.truncate(slot.defaultBits())) {
+            return reading.absent();
         }
         return readGeneral(null, bits, graph);
     }
@@ -61,7 +67,8 @@ record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePla
     /** Reads a null pointer, for which the schema may give a field a default. */
     Object readNull(ObjectGraph graph) {
         ByteBuffer message = slot.defaultMessage();
-        long target = message == null || type != slot.type() ? Values.NULL : Values.target(message, 0);
+        boolean hasDefault = message != null && type == slot.type() && reading.absent() != ObjectPlan.INITIAL_VALUE;
+        long target = hasDefault ? Values.target(message, 0) : Values.NULL;
         return target == Values.NULL ? reading.absent() : readGeneral(message, target, graph);
     }
 

@@ -72,6 +72,10 @@ record ValueType(Kind kind, int width, String name, Logical logical, ValueType e
         return kind == Kind.INT || kind == Kind.UINT || kind == Kind.ENUM;
     }
 
+    boolean isUInt64() {
+        return kind == Kind.UINT && width == Long.SIZE;
+    }
+
     boolean isNumber() {
         return kind == Kind.INT || kind == Kind.UINT || kind == Kind.FLOAT;
     }

@@ -6,6 +6,7 @@ import hollowcast.ValueType.Kind;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -170,6 +171,13 @@ final class Values {
         Elements<?> old = (Elements<?>) list;
         check(old.slot, old.type, wanted);
         return new Elements<>(old.slot, old.type, old.file, old.at, old.size, wanted);
+    }
+
+    /** Returns the words of a list from {@link #read} whose elements are no pointers. */
+    static ByteBuffer wordsOf(Object list) {
+        Elements<?> elements = (Elements<?>) list;
+        int bytes = (int) (((long) elements.size * elements.type.width() + 63) / 64 * 8);
+        return elements.file.slice(elements.at, bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
     private static Map<Object, Object> map(ValueType type, List<Struct> elements) {

@@ -13,7 +13,6 @@ import java.util.HexFormat;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 
 /** Turns the lines of a view into a state. */
 final class ViewReader {
@@ -58,7 +57,7 @@ final class ViewReader {
      * @param socketFolder replaces the folder that the view names, unless it is null
      */
     static State read(List<Line> view, State before, Path socketFolder, Mappings mappings,
-            Supplier<ClassReader> classes) throws IOException {
+            ClassReader classes) throws IOException {
         var reader = new ViewReader();
         var byName = new HashMap<String, ByteBuffer>();
         var tags = new HashMap<String, String>();
@@ -73,8 +72,7 @@ final class ViewReader {
                 }
                 case "tag" -> tags.put(line.text(1), line.text(2));
                 case "folding" -> reader.folding = reader.range(line.word(1), 8 * line.number(2)).asIntBuffer();
-                case "schema" -> reader.schema = before != null && before.schema.hash.equals(line.word(1))
-                        ? before.schema : new Schema(line.word(1), view, classes.get());
+                case "schema" -> reader.schema = schemaOf(view, line.word(1), before, classes);
                 default -> { }
             }
         }
@@ -83,6 +81,12 @@ final class ViewReader {
         }
         sections(view, "table").forEach(reader::table);
         return new State(view, reader.schema, byName, tags, reader.tables, reader.indexes, reader.intervals);
+    }
+
+    private static Schema schemaOf(List<Line> view, String hash, State before, ClassReader classes) {
+        List<String> unfilled = State.unfilledIn(view);
+        return before != null && before.schema.hash.equals(hash) && before.unfilledFields().equals(unfilled)
+                ? before.schema : new Schema(hash, view, classes.withUnfilled(unfilled));
     }
 
     /** A URI gives the path its bytes. A text would be encoded by the locale, which may know only ASCII. */

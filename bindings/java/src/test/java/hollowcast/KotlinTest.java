@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.util.List;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import kotlin.Metadata;
+import kotlin.ULong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,14 +22,16 @@ class KotlinTest extends Fixture {
     //            val note: String?) {
     //     @Transient val hits = 1
     // }
-    @Metadata(d1 =
+    private static final String DECLARATIONS =
         "\0\52\12\2\30\2\12\2\20\0\12\0\12\2\20\11\12\0\12\2\30\2\12\0\12\2\30\2\12\0\12\2\20\16\12\2\10\15\12"
         + "\2\20\10\12\0\30\0\62\2\60\1\102\63\22\6\20\2\32\2\60\3\22\6\20\4\32\2\60\5\22\6\20\6\32\2\60\7\22\10"
         + "\10\2\20\10\32\2\60\11\22\10\20\12\32\4\30\1\60\11\242\6\4\10\13\20\14\122\21\20\2\32\2\60\3\242\6\10"
         + "\12\0\32\4\10\15\20\16\122\20\20\4\32\2\60\5\130\202\4\242\6\4\12\2\20\17\122\23\20\6\32\2\60\7\242"
         + "\6\12\12\2\20\22\32\4\10\20\20\21\122\21\20\10\32\2\60\11\242\6\10\12\0\32\4\10\23\20\24\122\23\20\12"
         + "\32\4\30\1\60\11\242\6\10\12\0\32\4\10\25\20\24\122\24\20\26\32\2\60\27\130\206\104\242\6\10\12\0\32"
-        + "\4\10\30\20\21",
+        + "\4\10\30\20\21";
+
+    @Metadata(d1 = DECLARATIONS,
         d2 = {
             "LRule;", "", "id", "", "timeout", "Lkotlin/time/Duration;", "count", "Lkotlin/UInt;", "unit", "", "note",
             "<init>", "(JJILjava/lang/String;Ljava/lang/String;Lkotlin/jvm/internal/DefaultConstructorMarker;)V",
@@ -46,6 +50,17 @@ class KotlinTest extends Fixture {
             this.timeout = timeout;
             this.unit = unit;
         }
+    }
+
+    // The same class with a ULong, of whose names only those of the properties and their types matter.
+    @Metadata(d1 = DECLARATIONS,
+        d2 = {
+            "", "", "id", "", "timeout", "", "count", "Lkotlin/ULong;", "unit", "", "note", "", "", "", "", "", "", "",
+            "", "", "", "", "hits", ""})
+    static final class Counter {
+        long count;
+        List<ULong> counts;
+        String unit = "kg";
     }
 
     @Metadata(d1 = "of a later compiler", d2 = { })
@@ -82,6 +97,18 @@ class KotlinTest extends Fixture {
         dataset.publish("Rule", "id", "{\"id\": 1, \"timeout\": 2, \"count\": 3}");
         assertNull(dataset.open().state().table(Rule.class).get(1).unit);
         contains("Rule.unit is missing in the dataset", warnings);
+    }
+
+    @Test
+    void aULongKeepsItsBitsAndAConstructorItsDefault() throws Exception {
+        publishRows("count @1 :UInt64; counts @2 :List(UInt64);",
+                Stream.of("{'id':1,'count':18446744073709551615,'counts':[9223372036854775808]}"));
+        Counter counter = dataset.open().state().table("Row", Counter.class).get(1);
+        assertEquals(-1, counter.count);
+        assertEquals("[9223372036854775808]", counter.counts.toString());
+        assertEquals("kg", counter.unit);
+        assertEquals(1, warnings.size(), warnings::toString);
+        contains("and keeps its initial value", warnings);
     }
 
     @Test

@@ -337,7 +337,7 @@ class PackedTest extends Fixture {
         List<Line> view = Files.readAllLines(from.resolve("view.txt")).stream().map(Line::parse).toList();
         assertNull(ViewReader.obstacle(view, false));
         return ViewReader.read(view, null, from, mappings,
-                () -> new ClassReader(Converters.NONE, false, new FieldWatch()));
+                new ClassReader(Converters.NONE, false, new FieldWatch()));
     }
 
     private static ByteBuffer bytesOf(Path path) throws IOException {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -76,6 +77,26 @@ class UnfilledTest extends Fixture {
         assertEquals(List.of("Item.daily_quota"), consumer.status().unfilledFields());
         consumer.state().table("Item").get(1).get(Field.of("rank"), Long.class);
         assertEquals(List.of("Item.daily_quota", "Item.rank"), consumer.status().unfilledFields());
+    }
+
+    @Test
+    void aNameThatMatchesSeveralFieldsIsRefused() throws Exception {
+        record Exact(Long daily_quota) { }
+
+        publish("{\"id\": 1, \"daily_quota\": 500, \"DailyQuota\": 7}", "--allow-missing");
+        State state = dataset.open().state();
+        rejects("dailyQuota matches several fields of Item, [daily_quota, DailyQuota]", () -> state.table(Item.class));
+        assertEquals(new Exact(500L), state.table("Item", Exact.class).get(1));
+    }
+
+    @Test
+    void aGroupInAClassGetsAWarning() throws Exception {
+        record Box(int width) { }
+        record Row(Optional<Box> box) { }
+
+        publishRows("box :group { width @1 :Int32; }", Stream.of("{'id':1,'box':{'width':2}}"), "--new-type");
+        assertEquals(new Row(Optional.empty()), dataset.open().state().table(Row.class).get(1));
+        contains("a group cannot be read into a class", warnings);
     }
 
     @Test

@@ -88,7 +88,24 @@ class WhereTest extends Fixture {
         finds(rows.where("title", "Aa"), 1);
         finds(rows.where("title", "BB"), 2);
         finds(rows.where("title", "\ud800"));
-        finds(rows.where("title", "untitled"));
+        finds(rows.where("title", "untitled"), 5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUnsetTextMatchesItsDefault(boolean isPacked) throws Exception {
+        publishRows("""
+                unit @1 :Text = "kg"; rate @2 :Text = "1.5" $H.logical("decimal"); box @3 :Box;
+                pay :union { free @4 :Void; currency @5 :Text = "EUR"; } struct Box { unit @0 :Text = "cm"; }
+                """, Stream.of("{'id':1,'box':{}}", "{'id':2,'unit':'kg','rate':'2','pay':{'currency':'EUR'}}",
+                "{'id':3,'unit':'g','rate':'1.5','box':{'unit':'in'}}"), "--packed");
+        Table rows = open(isPacked, builder -> builder).state().table("Row");
+        finds(rows.where("unit", "g"), 3);
+        finds(rows.where("unit", "kg"), 1, 2);
+        finds(rows.where("rate", 1.5), 1, 3);
+        finds(rows.where("rate", 1, 2), 1, 3);
+        finds(rows.where("box.unit", "cm"), 1);
+        finds(rows.where("pay.currency", "EUR"), 2);
     }
 
     @Test
