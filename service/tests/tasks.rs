@@ -161,7 +161,7 @@ mod busy {
             "follower",
             "watcher",
             "refresh",
-            "compactor",
+            "scheduler",
             "reaper",
             "reporter",
             "hint writer",
@@ -178,7 +178,7 @@ mod busy {
             "store rights",
             "rollout controller",
         ];
-        let of_reader = ["packer", "dataset search", "older versions", "reload", "access log"];
+        let of_reader = ["dataset search", "older versions", "reload", "access log"];
         let (site, all) = (Site::new(), [&busy[..], &of_producer, &of_reader].concat());
         run(async {
             let panics = tasks::panics() + (all.len() + busy.len()) as u64;

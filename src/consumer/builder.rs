@@ -2,7 +2,6 @@
 
 #[cfg(feature = "derive")]
 mod derived;
-mod rows;
 mod settings;
 mod start;
 
@@ -26,6 +25,7 @@ use crate::cache::{Memory, StateDirectoryOptions};
 use crate::error::Result;
 use crate::fleet::{Identity, Place};
 use crate::identifiers::Version;
+use crate::loader::Reads;
 use crate::loader::transfer::TransferOptions;
 use crate::progress::Progress;
 use crate::schema::{Schema, TypeFilter};
@@ -55,7 +55,7 @@ pub struct ConsumerBuilder {
     state_directory: Option<StateDirectoryOptions>,
     state_limit: Option<u64>,
     packed: Option<bool>,
-    reads: rows::Reads,
+    reads: Reads,
     ring: Option<String>,
     host: Option<String>,
     /// Prevail over the environment variables of the process.
@@ -103,7 +103,7 @@ impl ConsumerBuilder {
             state_directory: None,
             state_limit: None,
             packed: None,
-            reads: rows::Reads::default(),
+            reads: Reads::Undeclared,
             ring: None,
             host: None,
             variables: BTreeMap::new(),
@@ -224,7 +224,7 @@ impl ConsumerBuilder {
     #[doc(hidden)]
     #[must_use]
     pub fn unpacks_lookups(mut self) -> Self {
-        self.reads = rows::Reads::FrontEnd { defers_check: true };
+        self.reads = Reads::FrontEnd { defers_check: true };
         self
     }
 
@@ -232,7 +232,7 @@ impl ConsumerBuilder {
     #[doc(hidden)]
     #[must_use]
     pub fn unpacks_checked_lookups(mut self) -> Self {
-        self.reads = rows::Reads::FrontEnd { defers_check: false };
+        self.reads = Reads::FrontEnd { defers_check: false };
         self
     }
 

@@ -1,41 +1,37 @@
 //! Compacts the state of a consumer in the background, while refreshes and readers continue (keeps semantics 24, 26).
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::Mutex;
 
 use super::follower::with_room;
-use super::listener::{Compacted, RefreshListener};
+use super::listener::Compacted;
 use super::packing::{Packer, Release};
 use super::{Consumer, Shared};
 use crate::cache::{FilePressure, SegmentStore, is_at_process_limit};
 use crate::error::Result;
-use crate::listeners::Listeners;
-use crate::loader::{COMPACTION_RETRY, DueTables, Purger, VersionLoader, catch_panic};
+use crate::loader::{DueTables, VersionLoader, catch_panic};
 use crate::state::{Compaction, CompactionThresholds, Indexer, State};
 use crate::workers;
+
+pub(super) const FAILED: &str = "the compaction failed; the state stays in use as it is";
 
 /// Compacts the states of one consumer.
 pub(super) struct Compactor {
     pub(super) thresholds: CompactionThresholds,
     pub(super) loader: VersionLoader,
     pub(super) indexer: Indexer,
-    /// `None` for a consumer that has started with plain rows.
-    pub(super) packer: Option<Arc<Packer>>,
-    pub(super) listeners: Arc<Listeners<dyn RefreshListener>>,
-    /// Locked during a compaction, and while rows are packed. If the last compaction failed, it has the bytes of the steps at that time.
-    pub(super) turn: Mutex<u64>,
-    pub(super) purger: Mutex<Purger>,
+    pub(super) packer: Arc<Packer>,
+    /// Held by the job or the refresh that replaces or releases files.
+    pub(super) turn: Mutex<()>,
+    /// The bytes of the steps when the last compaction failed, and otherwise 0.
+    pub(super) failed_at: AtomicU64,
 }
 
 impl Compactor {
-    /// Returns `None` for plain rows.
-    pub(super) fn packer(&self) -> Option<&Packer> {
-        self.packer.as_deref().filter(|packer| !packer.is_retired())
-    }
-
     fn thresholds_for(&self, state: &State) -> CompactionThresholds {
         self.thresholds.on_disk(state, self.loader.segments())
     }
@@ -54,28 +50,15 @@ impl Consumer {
 }
 
 impl Shared {
-    /// Keeps the tables and the indexes of the current state compact, and free of the rows of deleted versions.
-    /// Also deletes the files of old consumer names.
-    pub(super) async fn keep_compacted(&self) {
-        let names = self.keep_names_current().boxed();
-        futures::future::join4(
-            self.keep_tables_compacted(),
-            self.keep_runs_merged(),
-            self.keep_purged(),
-            names,
-        )
-        .await;
+    /// Tells whether a compaction is due, or has failed and waits for its next try.
+    pub(super) fn needs_compaction(&self) -> bool {
+        self.can_compact() || self.compactor.failed_at.load(Ordering::Relaxed) != 0
     }
 
-    /// Compacts the current state whenever it reaches a threshold, and keeps the kept states within the budget.
-    async fn keep_tables_compacted(&self) {
-        loop {
-            while !self.compact_while_due(&mut *self.compactor.turn.lock().await).await {
-                self.environment.clock.sleep(self.environment.jitter(COMPACTION_RETRY)).await;
-            }
-            self.keep_within_budget().await;
-            self.shown.notified().await;
-        }
+    fn can_compact(&self) -> bool {
+        let state = self.state.load();
+        // The next version replaces a damaged state.
+        state.is_compaction_due(&self.compactor.thresholds_for(&state)) && state.is_intact()
     }
 
     /// Compacts before a refresh if the steps take too much of the disk, or if the process is short of files.
@@ -83,7 +66,7 @@ impl Shared {
     ///
     /// After a failure, the steps must grow as much again, because each try writes all data.
     pub(super) async fn compact_if_crowded(&self) {
-        let Compactor { loader, thresholds, turn, .. } = &self.compactor;
+        let Compactor { loader, thresholds, turn, failed_at, .. } = &self.compactor;
         let Some(directory) = loader.segments().state_directory() else { return };
         let is_crowded = |failed_at: u64| {
             let state = self.state.load();
@@ -92,33 +75,30 @@ impl Shared {
                 || lacks_files && state.is_compaction_due(&self.compactor.thresholds_for(&state))
         };
         if is_crowded(0) {
-            let mut failed_at = turn.lock().await;
-            if is_crowded(*failed_at) {
-                self.compact_while_due(&mut failed_at).await;
+            let _turn = turn.lock().await;
+            let must_compact = is_crowded(failed_at.load(Ordering::Relaxed));
+            while must_compact && self.needs_compaction() {
+                if let Err(error) = self.compact_if_due().await {
+                    return tracing::warn!(%error, "{FAILED}");
+                }
             }
         }
     }
 
-    /// Returns whether all compactions succeeded. `failed_at` is the locked [`Compactor::turn`].
-    fn compact_while_due<'a>(&'a self, failed_at: &'a mut u64) -> BoxFuture<'a, bool> {
-        let compactor = &self.compactor;
-        let is_due = move |state: &State| state.is_compaction_due(&compactor.thresholds_for(state));
+    /// The caller has the turn.
+    pub(super) fn compact_if_due(&self) -> BoxFuture<'_, Result<()>> {
         async move {
-            // The next version replaces a damaged state.
-            while is_due(&self.state.load()) && self.state.load().is_intact() {
-                let due = DueTables::Reaching(compactor.thresholds_for(&self.state.load()));
-                if let Err(error) = self.compact_with_room(due).await {
-                    tracing::warn!(%error, "the compaction failed; the state stays in use as it is");
-                    // Another dataset may close files at any time.
-                    *failed_at = match is_at_process_limit(&error) {
-                        true => 0,
-                        false => self.state.load().step_bytes(&compactor.thresholds),
-                    };
-                    return false;
+            let due = DueTables::Reaching(self.compactor.thresholds_for(&self.state.load()));
+            let compacted = if self.can_compact() { self.compact_with_room(due).await } else { Ok(()) };
+            let failed_at = match &compacted {
+                // Another dataset may close files at any time.
+                Err(error) if !is_at_process_limit(error) => {
+                    self.state.load().step_bytes(&self.compactor.thresholds)
                 }
-            }
-            *failed_at = 0;
-            true
+                _ => 0,
+            };
+            self.compactor.failed_at.store(failed_at, Ordering::Relaxed);
+            compacted
         }
         .boxed()
     }
@@ -126,17 +106,16 @@ impl Shared {
     /// Compacts once, and tells the listeners. If the disk is full, the kept states make room. The caller has the turn.
     pub(super) async fn compact_with_room(&self, due: DueTables) -> Result<()> {
         self.finish_check().await?;
-        let compactor = &self.compactor;
-        let compact = || catch_panic(self.compact(compactor, due).boxed());
+        let compact = || catch_panic(self.compact(due).boxed());
         match with_room(&self.follower, &self.reaper, compact).await {
             Ok(Some(compacted)) => {
                 self.release_idle_files(Release::NewFiles).await;
-                compactor.listeners.tell(|listener| listener.compacted(&compacted));
+                self.listeners.tell(|listener| listener.compacted(&compacted));
                 Ok(())
             }
             Ok(None) => Ok(()),
             Err(error) => {
-                compactor.listeners.tell(|listener| listener.compaction_failed(&error));
+                self.listeners.tell(|listener| listener.compaction_failed(&error));
                 Err(error)
             }
         }
@@ -144,7 +123,7 @@ impl Shared {
 
     /// Drops all kept states but the last one if the mapped sections exceed the budget, or if the process is short of files.
     /// That also makes room for other datasets and processes.
-    async fn keep_within_budget(&self) {
+    pub(super) async fn keep_within_budget(&self) {
         let Some(directory) = self.compactor.loader.segments().state_directory().cloned() else { return };
         let keeps_several = self.follower.lock().await.keeps_several();
         let is_short = move || FilePressure::of_process() == FilePressure::High || directory.exceeds_budget();
@@ -154,13 +133,14 @@ impl Shared {
     }
 
     /// Compacts once. Returns `None` if no table was written, or if the consumer moved to an unrelated state meanwhile.
-    async fn compact(&self, compactor: &Compactor, due: DueTables) -> Result<Option<Compacted>> {
+    async fn compact(&self, due: DueTables) -> Result<Option<Compacted>> {
         let started = self.environment.clock.monotonic();
-        let Compactor { loader, indexer, .. } = compactor;
+        let Compactor { loader, indexer, packer, .. } = &self.compactor;
         let state = self.state.load_full();
         let compaction = loader.compact(Arc::clone(&state), due).await?;
         // Packing comes first, so that the indexes are built without the plain rows.
-        if let Some(packer) = compactor.packer().filter(|_| compaction.types().next().is_some())
+        if packer.progress().is_some()
+            && compaction.types().next().is_some()
             && let Some(compacted) = compaction.finish(&state)
         {
             packer.prepare_compacted(Arc::new(compacted), &state).await;

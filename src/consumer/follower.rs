@@ -34,7 +34,7 @@ use crate::listeners::Listeners;
 use crate::loader::{Chain, Cutoff, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
 use crate::log::{Hold, LogEntry, Signed, Tail, TailObject};
-use crate::state::{Indexer, PlainReads, State};
+use crate::state::{Indexer, State};
 use crate::unfilled::FieldWatch;
 pub(super) use admission::Test;
 use history::History;
@@ -49,10 +49,7 @@ use transfer::Transfer;
 pub(super) struct Follower {
     loader: VersionLoader,
     indexer: Indexer,
-    /// `None` for plain rows.
-    packer: Option<Arc<Packer>>,
-    /// Whether the rows are plain only because the first state had no packed snapshots, and the log has not said so.
-    warns_of_packed_snapshots: bool,
+    packer: Arc<Packer>,
     tail: Tail,
     identity: Identity,
     /// `None` for a consumer without a name.
@@ -76,7 +73,6 @@ pub(super) struct Follower {
     mirror: Mirror,
     handles: Arc<Handles>,
     field_watch: Arc<FieldWatch>,
-    plain_reads: Option<Arc<PlainReads>>,
     keys: KnownKeys,
     tests: Vec<Test>,
     remote: Option<Arc<dyn Remote>>,
@@ -92,7 +88,7 @@ pub(super) struct FollowerOptions {
     pub(super) tests: Vec<Test>,
     pub(super) remote: Option<Arc<dyn Remote>>,
     pub(super) indexer: Indexer,
-    pub(super) packer: Option<Arc<Packer>>,
+    pub(super) packer: Arc<Packer>,
     pub(super) listeners: Arc<Listeners<dyn RefreshListener>>,
     pub(super) kept: KeptStates,
     pub(super) pinned: Option<Version>,
@@ -100,60 +96,40 @@ pub(super) struct FollowerOptions {
     pub(super) reaper: Arc<Reaper<State>>,
     pub(super) handles: Arc<Handles>,
     pub(super) field_watch: Arc<FieldWatch>,
-    pub(super) plain_reads: Option<Arc<PlainReads>>,
     pub(super) keys: KnownKeys,
 }
 
 impl Follower {
     pub(super) fn new(loader: VersionLoader, options: FollowerOptions) -> Self {
-        let FollowerOptions {
-            identity,
-            membership,
-            tests,
-            remote,
-            indexer,
-            packer,
-            listeners,
-            kept,
-            pinned,
-            pace,
-            reaper,
-            handles,
-            field_watch,
-            plain_reads,
-            keys,
-        } = options;
         let mut tail = Tail::new(loader.dataset().clone());
         tail.keep_position_in(loader.segments().state_directory());
         let confirmed_at = loader.dataset().environment().clock.now();
         let (loaded, hold, position) = (None, None, LogPosition::default());
         Self {
             loader,
-            indexer,
-            packer,
-            warns_of_packed_snapshots: false,
+            indexer: options.indexer,
+            packer: options.packer,
             tail,
-            record_key: identity.ring.clone(),
-            identity,
-            membership,
-            listeners,
+            record_key: options.identity.ring.clone(),
+            identity: options.identity,
+            membership: options.membership,
+            listeners: options.listeners,
             loaded,
-            kept,
-            reaper,
-            pinned,
+            kept: options.kept,
+            reaper: options.reaper,
+            pinned: options.pinned,
             hold,
             position,
             history: History::default(),
-            pace: Pace { interval: pace, ..Pace::default() },
+            pace: Pace { interval: options.pace, ..Pace::default() },
             entry: Arc::default(),
             confirmed_at,
             mirror: Mirror::default(),
-            handles,
-            field_watch,
-            plain_reads,
-            keys,
-            tests,
-            remote,
+            handles: options.handles,
+            field_watch: options.field_watch,
+            keys: options.keys,
+            tests: options.tests,
+            remote: options.remote,
             refusals: Vec::new(),
             oversized: OversizedVersions::default(),
         }

@@ -1,4 +1,4 @@
-//! Refreshes in the background: the first one, one after each announcement, and those after a failure.
+//! Refreshes in the background: the first one, one after each announcement, and those after a failure or damage.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,10 +6,14 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::{self, BoxFuture};
 
+use super::phase::Phase;
 use super::{ConsumerError, Shared};
 use crate::announce::{Announcement, AnnouncementWatcher};
 use crate::environment::Backoff;
 use crate::tasks::{self, Panic};
+
+/// The shortest time between two repairs. A failing disk may damage each download.
+const REPAIR_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Shared {
     /// Refreshes a recorded state until `patience` ends. Returns the refresh, which then has to be continued.
@@ -46,13 +50,13 @@ impl Shared {
             Some(first) => first.await,
             None => false,
         };
-        let (mut after_failure, mut after_panic) = (retry, retry);
+        let (mut after_failure, mut after_panic, mut repair_at) = (retry, retry, Duration::ZERO);
         loop {
             if is_refreshed {
                 after_failure.reset();
             }
             let pause = (!is_refreshed).then(|| after_failure.next_pause());
-            let prompted = tasks::catch("watcher", self.prompt(watcher, pause)).await;
+            let prompted = tasks::catch("watcher", self.prompt(watcher, pause, &mut repair_at)).await;
             let announcement = match prompted {
                 Ok(announcement) => {
                     after_panic.reset();
@@ -87,20 +91,34 @@ impl Shared {
     }
 
     /// Waits for an announcement, but after a failure no longer than `pause`, and else no longer than the pace delays a version.
+    ///
+    /// Damaged rows end the wait too, though not before `repair_at`.
     async fn prompt(
         &self,
         watcher: &mut dyn AnnouncementWatcher,
         pause: Option<Duration>,
+        repair_at: &mut Duration,
     ) -> Option<Announcement> {
         let clock = &self.environment.clock;
         let paced = || self.paced_until.load().as_deref().map(|due| due.saturating_sub(clock.monotonic()));
         let pause = pause.map(|pause| self.environment.jitter(pause)).or_else(paced);
-        let Some(pause) = pause else { return watcher.next().await };
+        let repair = async {
+            loop {
+                self.compactor.packer.watchers.repairer.notified().await;
+                // A running refresh may be about to show the damaged state, or to replace it.
+                drop(self.follower.lock().await);
+                if self.phase() == Phase::Damaged {
+                    break clock.sleep(repair_at.saturating_sub(clock.monotonic())).await;
+                }
+            }
+        };
         tokio::select! {
             biased;
-            announcement = watcher.next() => announcement,
-            () = clock.sleep(pause) => None,
+            announcement = watcher.next() => return announcement,
+            () = pause.map_or_else(|| future::pending().boxed(), |pause| clock.sleep(pause)) => {}
+            () = repair => *repair_at = clock.monotonic() + REPAIR_INTERVAL,
         }
+        None
     }
 
     async fn sleep(&self, duration: Duration) {
@@ -109,7 +127,7 @@ impl Shared {
 }
 
 /// Lets the runtime drop the task after a refresh. It may have shut down while a listener was in `block_in_place`, and the next timer would panic.
-pub(super) async fn then_yield(refresh: impl Future<Output = bool>) -> bool {
+async fn then_yield(refresh: impl Future<Output = bool>) -> bool {
     let is_refreshed = refresh.await;
     tokio::task::yield_now().await;
     is_refreshed

@@ -33,10 +33,12 @@ mod listener;
 mod meter;
 mod old_names;
 mod packing;
+mod phase;
 mod plain_switch;
 mod purge;
 mod reaper;
 mod remote;
+mod scheduler;
 mod source_position;
 mod status;
 mod waiting;
@@ -98,8 +100,8 @@ use reaper::Reaper;
 #[derive(Clone)]
 pub struct Consumer {
     shared: Arc<Shared>,
-    /// Follow the log, compact the state, pack it, free retired states.
-    tasks: Arc<[AbortOnDropHandle<()>; 4]>,
+    /// Follow the log, run the scheduler, free retired states.
+    tasks: Arc<[AbortOnDropHandle<()>; 3]>,
     /// `None` for a consumer without a name.
     reporter: Option<Arc<Reporter>>,
     bus_status: SharedStatus,
@@ -126,8 +128,6 @@ struct Shared {
     paced_until: ArcSwapOption<Duration>,
     /// Each caller of [`Consumer::wait_until`] holds a clone, which suspends the pace.
     waiters: Arc<()>,
-    /// Notified when readers see a new state.
-    shown: Notify,
     /// Wakes the callers of [`Consumer::wait_until`].
     refreshed: Notify,
     reaper: Arc<Reaper<State>>,
@@ -524,7 +524,7 @@ impl Shared {
         self.hold.store(follower.hold().cloned().map(Arc::new));
         self.signed.store(follower.signed().cloned().map(Arc::new));
         self.paced_until.store(follower.paced_until().map(Arc::new));
-        self.shown.notify_one();
+        self.compactor.packer.wake.notify_one();
         self.refreshed.notify_waiters();
     }
 }

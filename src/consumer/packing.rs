@@ -9,26 +9,20 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
+use arc_swap::ArcSwapOption;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use super::follower::with_room;
-use super::following::then_yield;
 use super::{Consumer, RefreshListener, Shared};
 use crate::cache::{SegmentStore, StateDirectory};
 use crate::error::{Error, ErrorKind, Result};
-use crate::loader::{COMPACTION_RETRY, catch_panic};
+use crate::loader::{Reads, RowForm, RowPolicy, catch_panic};
 use crate::state::{PlainReads, RowWatchers, State};
 use crate::workers;
-
-/// Plain rows leave memory again when nothing has scanned them for this time.
-const RELEASE_INTERVAL: Duration = Duration::from_secs(60);
-/// The shortest time between two repairs. A failing disk may damage each download.
-const REPAIR_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The progress of a consumer with [packed rows](super::ConsumerBuilder::packed).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,13 +38,9 @@ impl Consumer {
     /// Tells whether the rows are packed yet. `None` for a consumer of plain rows.
     #[must_use]
     pub fn packing(&self) -> Option<Packing> {
-        let packer = self.shared.compactor.packer()?;
-        let state = self.read();
-        if packer.disk.is_err() && state.has_only_plain_shards() {
-            return None;
-        }
-        let is_finished = packer.is_finished.load(Ordering::Acquire) && state.is_packed();
-        Some(if is_finished { Packing::Finished } else { Packing::Running })
+        let (packer, state) = (&self.shared.compactor.packer, self.read());
+        let progress = packer.progress().filter(|_| packer.disk.is_ok() || !state.has_only_plain_shards())?;
+        Some(if state.is_packed() { progress } else { Packing::Running })
     }
 
     /// Tells whether the consumer serves a packed snapshot whose fingerprints it has yet to check.
@@ -66,13 +56,13 @@ pub(super) struct Packer {
     segments: SegmentStore,
     /// The state directory if it is on a disk, and otherwise the reason why plain shards are not packed.
     disk: Result<StateDirectory, String>,
-    /// Whether the program has a packed state, and its plain rows were released.
-    is_finished: AtomicBool,
-    /// Notified when a state needs other files than the one before.
-    has_work: Notify,
-    watchers: RowWatchers,
-    /// Whether the consumer has switched to plain rows.
-    is_retired: AtomicBool,
+    /// `None` for plain rows, and `Finished` once the program has a packed state whose plain rows were released.
+    progress: ArcSwapOption<Packing>,
+    /// Whether a state needs other files than the one before.
+    has_new_base: AtomicBool,
+    /// Wakes the scheduler.
+    pub(super) wake: Arc<Notify>,
+    pub(super) watchers: RowWatchers,
 }
 
 /// The reason for taking idle files out of memory.
@@ -82,13 +72,12 @@ pub(super) enum Release {
     NewFiles,
     /// The consumer has moved to another base, which is in memory already.
     Moved,
-    /// [`RELEASE_INTERVAL`] has passed.
+    /// The timer of the scheduler has ended.
     Interval,
 }
 
 impl Packer {
-    /// Creates the packer of a consumer, whose reads may be watched by `plain_reads`.
-    pub(super) fn new(segments: &SegmentStore, plain_reads: Option<&Arc<PlainReads>>) -> Arc<Self> {
+    pub(super) fn new(segments: &SegmentStore, rows: RowPolicy, dataset: &str) -> Self {
         let disk = match segments.state_directory() {
             None => Err("this consumer keeps its records on the heap".to_owned()),
             Some(directory) if directory.is_in_memory() => {
@@ -96,16 +85,19 @@ impl Packer {
             }
             Some(directory) => Ok(directory.clone()),
         };
-        disk.iter().for_each(StateDirectory::track_files);
-        let plain_reads = plain_reads.filter(|reads| reads.switches()).cloned();
-        Arc::new(Self {
+        disk.iter().filter(|_| rows.is_packed(true)).for_each(StateDirectory::track_files);
+        let wake = Arc::default();
+        let switch = (rows.form == RowForm::AsPublished).then(|| Arc::clone(&wake));
+        let may_borrow = !matches!(rows.reads, Reads::FrontEnd { .. });
+        let plain_reads = may_borrow.then(|| PlainReads::new(dataset, switch));
+        Self {
             segments: segments.clone(),
             disk,
-            is_finished: AtomicBool::new(false),
-            has_work: Notify::new(),
+            progress: ArcSwapOption::empty(),
+            has_new_base: AtomicBool::new(false),
+            wake,
             watchers: RowWatchers { repairer: Arc::default(), plain_reads },
-            is_retired: AtomicBool::new(false),
-        })
+        }
     }
 
     /// Returns the reason why the rows of a plain snapshot cannot be packed here, if there is a reason.
@@ -119,13 +111,29 @@ impl Packer {
         Some(Error::new(ErrorKind::Invalid, text))
     }
 
-    pub(super) fn is_retired(&self) -> bool {
-        self.is_retired.load(Ordering::Acquire)
+    /// Returns `None` for plain rows.
+    pub(super) fn progress(&self) -> Option<Packing> {
+        self.progress.load().as_deref().copied()
     }
 
-    /// Notes that the consumer has switched to plain rows for good.
+    fn set_progress(&self, progress: Packing) {
+        self.progress.store(Some(Arc::new(progress)));
+    }
+
+    /// Notes that the consumer has plain rows for good.
     pub(super) fn retire(&self) {
-        self.is_retired.store(true, Ordering::Release);
+        self.progress.store(None);
+        self.disk.iter().for_each(StateDirectory::stop_tracking_files);
+    }
+
+    fn note_new_base(&self) {
+        self.has_new_base.store(true, Ordering::Release);
+        self.wake.notify_one();
+    }
+
+    /// Tells whether a new base was prepared since the last call.
+    pub(super) fn take_new_base(&self) -> bool {
+        self.has_new_base.swap(false, Ordering::AcqRel)
     }
 
     /// Warns if the host has `recorded` plain rows of a dataset with packed snapshots, and cannot pack them.
@@ -143,7 +151,7 @@ impl Packer {
 
     /// Notes the state with which the consumer starts.
     pub(super) fn start_with(&self, state: &State) {
-        self.is_finished.store(state.is_packed(), Ordering::Release);
+        self.set_progress(if state.is_packed() { Packing::Finished } else { Packing::Running });
     }
 
     /// Prepares `new` for taking the place of `current`. It waits for packing only if the program has packed rows already.
@@ -167,7 +175,7 @@ impl Packer {
         if let Err(error) = catch_panic(prepared).await {
             tracing::info!(%error, "the new version is packed later");
         }
-        self.has_work.notify_one();
+        self.note_new_base();
     }
 
     /// Packs `state`, the result of compacting `current`.
@@ -179,7 +187,7 @@ impl Packer {
         if let Err(error) = self.pack(Arc::clone(&state)).await {
             // The switch frees the space of the old base.
             tracing::info!(%error, "the new base is packed later");
-            self.has_work.notify_one();
+            self.note_new_base();
         }
         // The compaction has then released all new rows, but lookups will need those that are still plain.
         if current.is_packed() {
@@ -188,85 +196,17 @@ impl Packer {
         }
     }
 
-    /// Packs `state` on the background thread. Stops soon after the future is dropped.
+    /// Packs `state` on the background thread. Stops soon after the future is dropped, or a record is borrowed.
     async fn pack(&self, state: Arc<State>) -> Result<()> {
-        let (segments, stop) = (self.segments.clone(), CancellationToken::new());
+        let (segments, watchers, stop) =
+            (self.segments.clone(), self.watchers.clone(), CancellationToken::new());
         let _stop_when_dropped = stop.clone().drop_guard();
-        catch_panic(workers::run_in_background(move || Ok(state.pack(&segments, || stop.is_cancelled())?)))
-            .await
+        let stopped = move || stop.is_cancelled() || watchers.is_switch_due();
+        catch_panic(workers::run_in_background(move || Ok(state.pack(&segments, stopped)?))).await
     }
 }
 
 impl Shared {
-    /// Gives the rows the forms that the program needs.
-    pub(super) async fn keep_packed(&self) {
-        let Some(packer) = self.compactor.packer() else { return };
-        let keep_form = async {
-            let Some(plain_reads) = &packer.watchers.plain_reads else {
-                return self.pack_and_release(packer).boxed().await;
-            };
-            tokio::select! {
-                biased;
-                () = plain_reads.switch_is_due() => {}
-                () = self.pack_and_release(packer).boxed() => {}
-            }
-            self.switch_to_plain_rows(packer).await;
-        };
-        tokio::select! {
-            biased;
-            () = keep_form.boxed() => {}
-            () = self.repair_damage(packer) => {}
-        }
-    }
-
-    /// Loads the version anew as soon as its rows are known to be wrong.
-    async fn repair_damage(&self, packer: &Packer) {
-        loop {
-            packer.watchers.repairer.notified().await;
-            // A running refresh may be about to show the damaged state, or to replace it.
-            drop(self.follower.lock().await);
-            if self.state.load().has_wrong_rows() {
-                // If this fails too, the ordinary refreshes go on trying.
-                then_yield(self.try_refresh(None)).boxed().await;
-                self.environment.clock.sleep(REPAIR_INTERVAL).await;
-            }
-        }
-    }
-
-    /// Checks the snapshot, packs the shards that are still plain, and releases idle files from time to time.
-    async fn pack_and_release(&self, packer: &Packer) {
-        let (clock, mut retry_at, mut is_prompted) = (&self.environment.clock, Duration::ZERO, true);
-        let mut release_at = clock.monotonic() + RELEASE_INTERVAL;
-        loop {
-            let turn = self.compactor.turn.lock().await;
-            if (is_prompted || clock.monotonic() >= retry_at)
-                && let Err(error) = self.finish_check().await
-                && !self.state.load().has_failed_check()
-            {
-                tracing::warn!(%error, "the fingerprints of the snapshot cannot be checked yet");
-                retry_at = clock.monotonic() + COMPACTION_RETRY;
-            }
-            if (is_prompted || clock.monotonic() >= retry_at)
-                && let Err(error) = self.finish_packing(packer).await
-            {
-                tracing::warn!(%error, "the rows cannot be packed; the plain ones stay in use");
-                retry_at = clock.monotonic() + COMPACTION_RETRY;
-            }
-            if is_prompted {
-                self.release_idle_files(Release::Moved).await;
-            } else {
-                self.release_idle_files(Release::Interval).await;
-                release_at = clock.monotonic() + RELEASE_INTERVAL;
-            }
-            drop(turn);
-            is_prompted = tokio::select! {
-                biased;
-                () = packer.has_work.notified() => true,
-                () = clock.sleep(release_at.saturating_sub(clock.monotonic())) => false,
-            };
-        }
-    }
-
     /// Checks the fingerprints of the current snapshot, unless that was done. The caller has the turn.
     pub(super) fn finish_check(&self) -> BoxFuture<'_, Result<()>> {
         async move {
@@ -291,51 +231,47 @@ impl Shared {
                 );
                 error
             };
-            self.compactor.packer.iter().for_each(|packer| packer.watchers.repairer.notify_one());
+            self.compactor.packer.watchers.repairer.notify_one();
             Err(error)
         }
         .boxed()
     }
 
     /// Packs the current state, passes it to a program in another process, and tells the listeners.
-    fn finish_packing<'a>(&'a self, packer: &'a Packer) -> BoxFuture<'a, Result<()>> {
-        async move {
-            // A running refresh may be about to show another base.
-            drop(self.follower.lock().await);
-            let pack = || async {
-                if self.state.load().is_packed() {
-                    return Ok(());
-                }
-                packer.is_finished.store(false, Ordering::Release);
-                packer.pack(self.state.load_full()).await
-            };
-            with_room(&self.follower, &self.reaper, pack).await?;
-            if self.state.load().is_packed() && !packer.is_finished.load(Ordering::Acquire) {
-                self.follower.lock().await.offer_compacted().await;
-                self.release_idle_files(Release::NewFiles).await;
-                packer.is_finished.store(true, Ordering::Release);
-                self.listeners.tell(<dyn RefreshListener>::packed);
-                // The changes may be too large for the smaller base.
-                self.shown.notify_one();
+    pub(super) async fn finish_packing(&self) -> Result<()> {
+        let packer = &self.compactor.packer;
+        // A running refresh may be about to show another base.
+        drop(self.follower.lock().await);
+        let pack = || async {
+            if self.state.load().is_packed() {
+                return Ok(());
             }
-            Ok(())
+            packer.set_progress(Packing::Running);
+            packer.pack(self.state.load_full()).await
+        };
+        with_room(&self.follower, &self.reaper, pack).await?;
+        if self.state.load().is_packed() && packer.progress() == Some(Packing::Running) {
+            self.follower.lock().await.offer_compacted().await;
+            self.release_idle_files(Release::NewFiles).await;
+            packer.set_progress(Packing::Finished);
+            self.listeners.tell(<dyn RefreshListener>::packed);
         }
-        .boxed()
+        Ok(())
     }
 
     /// Takes the files out of memory that neither lookups nor recent scans of the current state read.
     ///
     /// The caller has the turn of the compactor, so no file belongs to a state that is yet to be shown.
     pub(super) async fn release_idle_files(&self, reason: Release) {
-        let Some(packer) = self.compactor.packer() else { return };
-        let Ok(directory) = &packer.disk else { return };
+        let packer = &self.compactor.packer;
+        let (Ok(directory), Some(_)) = (&packer.disk, packer.progress()) else { return };
         let follower = self.follower.lock().await;
         let state = self.state.load_full();
         let scanned = if reason == Release::Interval { state.take_scanned_rows() } else { Vec::new() };
         let idle = directory.idle_files(state.needed_segments().chain(scanned));
         drop(follower);
         if !state.is_packed() {
-            packer.is_finished.store(false, Ordering::Release);
+            packer.set_progress(Packing::Running);
         }
         // This waits for the disk, and must not take a thread from the refreshes.
         let released = workers::run_blocking(move || {

@@ -4,34 +4,20 @@
 //! before it is served.
 
 use futures::FutureExt;
-use futures::future::BoxFuture;
 
 use super::Shared;
 use super::follower::with_room;
 use super::listener::Compacted;
-use super::packing::Packer;
 use crate::error::Result;
-use crate::loader::{COMPACTION_RETRY, catch_panic};
 use crate::workers;
 
 impl Shared {
-    /// Tries to switch until it succeeds.
-    pub(super) fn switch_to_plain_rows<'a>(&'a self, packer: &'a Packer) -> BoxFuture<'a, ()> {
-        async move {
-            loop {
-                let turn = self.compactor.turn.lock().await;
-                let switch = || catch_panic(self.try_switch(packer).boxed());
-                let Err(error) = with_room(&self.follower, &self.reaper, switch).await else { return };
-                drop(turn);
-                tracing::warn!(%error, "cannot switch to plain rows yet; calls that borrow a record may be slow");
-                self.environment.clock.sleep(COMPACTION_RETRY).await;
-            }
-        }
-        .boxed()
+    /// The caller has the turn.
+    pub(super) async fn switch_to_plain_rows(&self) -> Result<()> {
+        with_room(&self.follower, &self.reaper, || self.try_switch().boxed()).await
     }
 
-    /// The caller has the turn of the compactor.
-    async fn try_switch(&self, packer: &Packer) -> Result<()> {
+    async fn try_switch(&self) -> Result<()> {
         let (started, packed) = (self.environment.clock.monotonic(), self.state.load_full());
         let types = packed.packed_types();
         // Refreshes continue while the rows are written, and wait only until the result is opened again.
@@ -39,7 +25,6 @@ impl Shared {
         workers::run(move || plain.needed_segments().for_each(|segment| _ = segment.prefault())).await;
         let mut follower = self.follower.lock().await;
         follower.switch_to_plain_rows().await?;
-        packer.retire();
         self.show(&follower);
         // Programs that keep the current state fetch it again after a compaction.
         if !types.is_empty() {

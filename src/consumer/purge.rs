@@ -4,29 +4,13 @@ use super::{RefreshListener, Shared};
 use crate::loader::{Cutoff, DueTables, Purger};
 
 impl Shared {
-    /// Purges at a fixed interval, from the time when retention has deleted a version.
-    pub(super) async fn keep_purged(&self) {
-        if self.compactor.loader.segments().state_directory().is_none() {
-            return;
-        }
-        loop {
-            let refreshed = self.refreshed.notified();
-            if self.entry.load().as_ref().is_some_and(|entry| !entry.floor.is_none()) {
-                break;
-            }
-            refreshed.await;
-        }
-        let mut purger = self.compactor.purger.lock().await;
-        // All hosts learn of a new floor at about the same time, but must not all compact at once.
-        let mut pause = purger.interval / 1000 * (self.environment.random.next_u64() % 1000) as u32;
-        loop {
-            self.environment.clock.sleep(pause).await;
-            Box::pin(self.purge(&mut purger)).await;
-            pause = purger.interval;
-        }
+    /// Tells whether retention has deleted a version, of which the state directory may have rows.
+    pub(super) fn has_deleted_versions(&self) -> bool {
+        self.compactor.loader.segments().state_directory().is_some()
+            && self.entry.load().as_ref().is_some_and(|entry| !entry.floor.is_none())
     }
 
-    async fn purge(&self, purger: &mut Purger) {
+    pub(super) async fn purge(&self, purger: &mut Purger) {
         let turn = self.compactor.turn.lock().await;
         let Some(cutoff) = self.follower.lock().await.drop_deleted_states() else { return };
         if cutoff.needs_compaction

@@ -21,6 +21,7 @@ mod plan;
 mod purge;
 mod recorded;
 mod refused_blobs;
+mod row_policy;
 mod stepwise;
 pub(crate) mod transfer;
 mod version_name;
@@ -46,9 +47,9 @@ pub use cold_start::try_cold_start;
 pub(crate) use compaction::{COMPACTION_RETRY, DueTables, catch_panic};
 pub use error::LoadError;
 pub(crate) use key_change::KeyChange;
-pub(crate) use packed::RowForm;
 pub use plan::Route;
 pub(crate) use purge::{Cutoff, Purger};
+pub(crate) use row_policy::{Reads, RowForm, RowPolicy};
 pub use version_name::VersionName;
 
 use failed_routes::FailedRoutes;
@@ -147,11 +148,7 @@ pub struct VersionLoader {
     checks_parts: bool,
     /// See [`VersionLoader::with_indexer`].
     indexer: Option<Indexer>,
-    row_form: RowForm,
-    /// See [`VersionLoader::deferring_checks`].
-    defers_checks: bool,
-    /// See [`VersionLoader::unpacking_lookups`].
-    unpacks_lookups: bool,
+    rows: RowPolicy,
     progress: Arc<dyn Progress>,
     refused_blobs: Arc<RefusedBlobs>,
     /// See [`VersionLoader::notices_repair`].
@@ -210,9 +207,7 @@ impl VersionLoader {
             filter: TypeFilter::all(),
             checks_parts: true,
             indexer: None,
-            row_form: RowForm::Plain,
-            defers_checks: false,
-            unpacks_lookups: false,
+            rows: RowPolicy::PLAIN,
             progress: Arc::new(()),
             refused_blobs: Arc::new(RefusedBlobs::new(dataset.environment().clone())),
             repaired: Arc::default(),

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use super::blob::{Blob, BlobError};
 use super::fetch::RoomOfSection;
 use super::partial::is_wide;
-use super::{LoadError, Loaded, VersionLoader};
+pub(super) use super::row_policy::NeededForms;
+use super::{LoadError, Loaded, Reads, RowForm, RowPolicy, VersionLoader};
 use crate::cache::{PendingSeal, SectionName, SegmentStore};
 use crate::error::{Error, Result};
 use crate::format::sections::message::SectionError;
@@ -13,31 +14,6 @@ use crate::format::sections::packed::PackedRows;
 use crate::format::{Manifest, SectionEntry};
 use crate::state::{OpenError, PublishedRows, Section, State, UnpackError, unpack_all};
 use crate::workers;
-
-/// The form of the rows that lookups read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RowForm {
-    Plain,
-    Packed,
-    /// Packed if the dataset has packed snapshots.
-    AsPublished,
-}
-
-impl RowForm {
-    /// Tells whether rows are packed in a dataset that `has_packed_snapshots` or not.
-    pub(crate) fn is_packed(self, has_packed_snapshots: bool) -> bool {
-        self == Self::Packed || self == Self::AsPublished && has_packed_snapshots
-    }
-}
-
-/// The forms that a packed shard must have before its state is shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum NeededForms {
-    Plain,
-    Packed,
-    /// Lookups read packed rows, but the program may also borrow plain ones.
-    Both,
-}
 
 impl NeededForms {
     fn section_of(self, rows: PublishedRows) -> Arc<Section> {
@@ -55,15 +31,23 @@ impl Loaded {
 
 impl VersionLoader {
     /// Sets the form of rows. By default they are plain.
-    pub(crate) fn with_row_form(self, row_form: RowForm) -> Self {
-        Self { row_form, ..self }
+    pub(crate) fn with_rows(self, rows: RowPolicy) -> Self {
+        Self { rows, ..self }
+    }
+
+    pub(crate) fn with_row_form(self, form: RowForm) -> Self {
+        Self { rows: RowPolicy { form, ..self.rows }, ..self }
+    }
+
+    pub(crate) fn rows(&self) -> RowPolicy {
+        self.rows
     }
 
     /// Leaves the rows of packed snapshots packed, for a program that reads them through a buffer.
     #[doc(hidden)]
     #[must_use]
     pub fn keeping_packed_rows(self) -> Self {
-        self.with_row_form(RowForm::AsPublished).unpacking_lookups(true)
+        self.with_rows(RowPolicy::AS_PUBLISHED)
     }
 
     /// Returns `state` with only plain rows and without indexes. It unpacks the shards that lack plain rows.
@@ -72,24 +56,13 @@ impl VersionLoader {
         workers::run(move || state.with_plain_rows(&segments).map(Arc::new)).await
     }
 
-    pub(crate) fn row_form(&self) -> RowForm {
-        self.row_form
-    }
-
-    /// Sets whether a state with packed rows is returned before its fingerprints are known. The caller must then
-    /// [check its snapshot](crate::state::State::check_snapshot).
-    pub(crate) fn deferring_checks(self, defers_checks: bool) -> Self {
-        Self { defers_checks, ..self }
-    }
-
-    /// Sets whether the program can do without the plain form of packed rows.
-    pub(crate) fn unpacking_lookups(self, unpacks_lookups: bool) -> Self {
-        Self { unpacks_lookups, ..self }
-    }
-
     /// Older releases may share the state directory of a dataset without packed snapshots, and need plain bases.
     pub(super) fn compacts_without_plain_rows(&self, has_packed_snapshots: bool) -> bool {
         has_packed_snapshots && self.needed_forms(true) == NeededForms::Packed
+    }
+
+    pub(super) fn needed_forms(&self, has_packed_snapshots: bool) -> NeededForms {
+        self.rows.needed_forms(has_packed_snapshots)
     }
 
     pub(super) fn room_of_section(&self) -> RoomOfSection {
@@ -99,21 +72,14 @@ impl VersionLoader {
         }
     }
 
-    pub(super) fn needed_forms(&self, has_packed_snapshots: bool) -> NeededForms {
-        match (self.row_form.is_packed(has_packed_snapshots), self.unpacks_lookups) {
-            (false, _) => NeededForms::Plain,
-            (true, false) => NeededForms::Both,
-            (true, true) => NeededForms::Packed,
-        }
-    }
-
-    /// Tells whether a state with these `forms` is returned before its fingerprints are known.
+    /// Tells whether a state with these `forms` is returned before its fingerprints are known. The caller must
+    /// then [check its snapshot](crate::state::State::check_snapshot).
     pub(super) fn defers_check_of(&self, forms: NeededForms) -> bool {
         // Only the manifest has the fingerprints of a part, and they are those after the deltas.
         let is_whole = self.filter.part().is_none();
         // The progress of a deferred check is noted in the state directory.
         forms == NeededForms::Packed
-            && self.defers_checks
+            && self.rows.reads == Reads::FrontEnd { defers_check: true }
             && is_whole
             && self.segments.state_directory().is_some()
     }

@@ -90,7 +90,7 @@ impl VersionLoader {
             let (mut state, mut fetched_bytes) = (start.map(|loaded| Arc::clone(&loaded.state)), 0);
             let omits_plain_rows = self.compacts_without_plain_rows(manifest.has_packed_snapshots());
             // The compactions on the way need checked rows.
-            let checking = self.clone().deferring_checks(false);
+            let checking = self.clone().with_rows(self.rows.checking_first());
             for reference in blobs {
                 let blob = checking.fetch_on_route(reference, manifest, &requests).await?;
                 fetched_bytes += blob.fetched.fetched_bytes;

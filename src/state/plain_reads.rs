@@ -18,8 +18,8 @@ use super::{State, Table};
 #[derive(Debug)]
 pub(crate) struct PlainReads {
     dataset: String,
-    /// Wakes the task that switches to plain rows. `None` if the program has asked for packed rows.
-    switch: Option<Notify>,
+    /// Wakes the scheduler, which switches to plain rows. `None` if the program has asked for packed rows.
+    switch: Option<Arc<Notify>>,
     has_happened: AtomicBool,
 }
 
@@ -35,29 +35,14 @@ pub(super) enum PlainRead {
 }
 
 impl PlainReads {
-    /// Watches a program that has asked for packed rows.
-    pub(crate) fn warning(dataset: &str) -> Arc<Self> {
-        Arc::new(Self { dataset: dataset.to_owned(), switch: None, has_happened: AtomicBool::new(false) })
-    }
-
-    /// Watches a program that has not chosen a form of rows.
-    pub(crate) fn switching(dataset: &str) -> Arc<Self> {
-        let switch = Some(Notify::new());
+    /// Watches a program. If it has not chosen a form of rows, a borrowed record notifies `switch`.
+    pub(crate) fn new(dataset: &str, switch: Option<Arc<Notify>>) -> Arc<Self> {
         Arc::new(Self { dataset: dataset.to_owned(), switch, has_happened: AtomicBool::new(false) })
     }
 
-    /// Tells whether a borrowed record switches the consumer to plain rows.
-    pub(crate) fn switches(&self) -> bool {
-        self.switch.is_some()
-    }
-
-    /// Waits until the consumer should switch to plain rows.
-    pub(crate) async fn switch_is_due(&self) {
-        match &self.switch {
-            Some(_) if self.has_happened.load(Relaxed) => {}
-            Some(switch) => switch.notified().await,
-            None => std::future::pending().await,
-        }
+    /// Tells whether the consumer should switch to plain rows.
+    pub(super) fn is_switch_due(&self) -> bool {
+        self.switch.is_some() && self.has_happened.load(Relaxed)
     }
 
     /// Reacts to the first read of a plain row of `table`.
@@ -75,7 +60,7 @@ impl PlainReads {
             PlainRead::DynamicTable => ("a `DynamicTable`", "read records through a `RowBuffer`"),
             PlainRead::ReferenceScan => ("`referring`", "declare an index on the referencing field"),
         };
-        if self.switches() {
+        if self.switch.is_some() {
             self.switch_because_of(call, remedy);
         } else if table.packed_shards().next().is_some() && !self.has_happened.swap(true, Relaxed) {
             tracing::warn!(

@@ -1,6 +1,7 @@
 //! The start of a consumer.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
@@ -8,7 +9,6 @@ use futures::FutureExt;
 use futures::future;
 use tokio::sync::{Mutex, Notify};
 
-use super::rows::RowChoice;
 use super::settings::Resolved;
 use super::{ConsumerBuilder, Wait};
 use crate::announce::{AnnouncementWatcher, watch};
@@ -16,14 +16,16 @@ use crate::cache::SegmentStore;
 use crate::consumer::compaction::Compactor;
 use crate::consumer::follower::{Follower, FollowerOptions};
 use crate::consumer::kept::KeptStates;
+use crate::consumer::packing::Packer;
 use crate::consumer::reaper::Reaper;
+use crate::consumer::scheduler::Scheduler;
 use crate::consumer::{Consumer, ConsumerError, Meter, RefreshListener, Shared, StateChange};
 use crate::environment::{Backoff, Environment};
 use crate::error::{ErrorKind, Result};
 use crate::fleet::{Membership, Reporter, Starting};
 use crate::keys::TrustError;
 use crate::listeners::Listeners;
-use crate::loader::{Purger, VersionLoader};
+use crate::loader::{Purger, RowPolicy, VersionLoader};
 use crate::log::{LogError, check_ring_name};
 use crate::part::Part;
 use crate::state::Indexer;
@@ -53,7 +55,7 @@ impl ConsumerBuilder {
             self.identity.part = Some(part);
         }
         let segments = memory.open_with_limit(&self.dataset, options, limit)?;
-        let rows = RowChoice::new(is_packed, self.reads, &segments, self.dataset.name());
+        let rows = RowPolicy::of_consumer(is_packed, self.reads, &segments);
         let Some(fleet) = fleet else {
             return Box::pin(self.follow(segments, rows, purger, None)).await;
         };
@@ -80,7 +82,7 @@ impl ConsumerBuilder {
     async fn follow(
         mut self,
         segments: SegmentStore,
-        rows: RowChoice,
+        rows: RowPolicy,
         purger: Purger,
         membership: Option<Arc<Membership>>,
     ) -> Result<Consumer> {
@@ -93,21 +95,21 @@ impl ConsumerBuilder {
         self.field_watch.connect(logged_as, membership.as_ref());
         self.field_watch.name(|names| names.indexed = self.indexes.paths());
         let indexer = Indexer::new(self.indexes, segments.clone())?;
-        let loader = rows
-            .apply_to(VersionLoader::new(&dataset, segments))
+        let packer = Arc::new(Packer::new(&segments, rows, dataset.name()));
+        let loader = VersionLoader::new(&dataset, segments)
+            .with_rows(rows)
             .with_chosen_transfer(self.transfer)
             .with_types(self.types)
             .with_indexer(indexer.clone())
             .with_progress(self.progress);
         loader.download_limits()?;
-        let mut compactor = Compactor {
+        let compactor = Compactor {
             thresholds: self.compaction,
             loader: loader.clone(),
             indexer: indexer.clone(),
-            packer: rows.packer.clone(),
-            listeners: Arc::clone(&listeners),
+            packer: Arc::clone(&packer),
             turn: Mutex::default(),
-            purger: Mutex::new(purger),
+            failed_at: AtomicU64::new(0),
         };
         let options = FollowerOptions {
             identity: self.identity,
@@ -115,7 +117,7 @@ impl ConsumerBuilder {
             tests: self.tests,
             remote: self.remote,
             indexer,
-            packer: rows.packer,
+            packer,
             listeners: Arc::clone(&listeners),
             kept: KeptStates::new(self.kept_states),
             pinned: self.pinned,
@@ -123,7 +125,6 @@ impl ConsumerBuilder {
             reaper: Arc::new(Reaper::new(environment.clone())),
             handles: Arc::default(),
             field_watch: self.field_watch,
-            plain_reads: rows.plain_reads,
             keys: self.keys,
         };
         let mut follower = Follower::new(loader, options);
@@ -135,9 +136,7 @@ impl ConsumerBuilder {
         if !is_served {
             first_state(&mut follower, &mut *watcher, self.wait, &environment).await?;
         }
-        if !follower.keep_row_form() {
-            compactor.packer = None;
-        }
+        follower.settle_rows();
         let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));
         shared.tell_changed(&StateChange::first(shared.state.load_full()));
         let first = if is_served {
@@ -150,8 +149,7 @@ impl ConsumerBuilder {
             tasks::spawn("follower", following, |(shared, first, watcher)| {
                 shared.follow(first.take(), &mut **watcher, Backoff::new(FIRST_RETRY, LONGEST_RETRY)).boxed()
             }),
-            tasks::spawn("compactor", Arc::clone(&shared), |shared| shared.keep_compacted().boxed()),
-            tasks::spawn("packer", Arc::clone(&shared), |shared| shared.keep_packed().boxed()),
+            tasks::spawn("scheduler", Scheduler::new(Arc::clone(&shared), purger), Scheduler::run),
             tasks::spawn("reaper", Arc::clone(&shared.reaper), |reaper| Arc::clone(reaper).run().boxed()),
         ];
         Ok(Consumer { shared, tasks: Arc::new(tasks), reporter: None, bus_status, meter })
@@ -167,7 +165,6 @@ impl Shared {
         environment: Environment,
     ) -> Self {
         let loaded = follower.loaded().expect("there is a first state");
-        compactor.packer.iter().for_each(|packer| packer.start_with(&loaded.state));
         Self {
             state: ArcSwap::new(Arc::clone(&loaded.state)),
             manifest: ArcSwapOption::new(loaded.manifest.clone()),
@@ -186,7 +183,6 @@ impl Shared {
             compactor,
             paced_until: ArcSwapOption::empty(),
             waiters: Arc::default(),
-            shown: Notify::new(),
             refreshed: Notify::new(),
             listeners,
         }

@@ -110,7 +110,7 @@ impl Follower {
     pub(super) async fn test(&mut self, new: &Loaded) -> Result<()> {
         let listener = Arc::downgrade(&self.field_watch);
         new.state.set_name_listener(listener);
-        if let Some(plain_reads) = self.plain_reads.as_ref().filter(|_| self.packs(new)) {
+        if let Some(plain_reads) = self.packer.watchers.plain_reads.as_ref().filter(|_| self.packs(new)) {
             new.state.set_plain_reads(plain_reads);
         }
         self.expose(new).await;

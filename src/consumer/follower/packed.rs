@@ -3,31 +3,25 @@
 use std::sync::Arc;
 
 use super::Follower;
-use crate::cache::StateDirectory;
 use crate::error::{Error, Result};
 use crate::fleet::{Trouble, TroubleKind};
-use crate::loader::{Loaded, RowForm};
+use crate::loader::{Loaded, RowForm, RowPolicy};
 use crate::state::{OpenError, State};
 use crate::tasks::log_fields::with_version;
 
 impl Follower {
-    /// Keeps the form of rows that the first state has. Returns whether they are packed.
-    ///
-    /// Later snapshots are checked before they are shown.
-    pub(in crate::consumer) fn keep_row_form(&mut self) -> bool {
-        let is_packed = self.loader.row_form().is_packed(self.has_packed_snapshots());
-        self.warns_of_packed_snapshots = !is_packed && self.loader.row_form() == RowForm::AsPublished;
-        self.loader = self.loader.clone().with_row_form(RowForm::Packed).deferring_checks(false);
-        if !is_packed {
-            self.keep_plain_rows();
-        }
-        is_packed
+    /// Keeps the form of rows that the first state has.
+    pub(in crate::consumer) fn settle_rows(&mut self) {
+        let has_packed_snapshots = self.loaded.as_ref().is_some_and(Loaded::has_packed_snapshots);
+        self.set_rows(self.loader.rows().settled(has_packed_snapshots));
     }
 
-    fn keep_plain_rows(&mut self) {
-        self.loader = self.loader.clone().with_row_form(RowForm::Plain);
-        self.packer = None;
-        self.loader.segments().state_directory().into_iter().for_each(StateDirectory::stop_tracking_files);
+    fn set_rows(&mut self, rows: RowPolicy) {
+        self.loader = self.loader.clone().with_rows(rows);
+        match self.loaded.as_ref().filter(|loaded| self.packs(loaded)) {
+            Some(loaded) => self.packer.start_with(&loaded.state),
+            None => self.packer.retire(),
+        }
     }
 
     /// Gives the current state and all later states plain rows. If that fails, nothing changes.
@@ -37,7 +31,7 @@ impl Follower {
         };
         let plain = self.indexed(self.loader.unpack(packed).await?, true).await?;
         self.replace_compacted(plain);
-        self.keep_plain_rows();
+        self.set_rows(RowPolicy::PLAIN);
         // A rollback must not bring packed rows back.
         self.kept.clear().into_iter().for_each(|kept| self.reaper.retire(kept.state));
         Ok(())
@@ -45,19 +39,19 @@ impl Follower {
 
     /// Tells whether the consumer has packed rows at the version `loaded`.
     pub(super) fn packs(&self, loaded: &Loaded) -> bool {
-        self.loader.row_form().is_packed(loaded.has_packed_snapshots())
+        self.loader.rows().is_packed(loaded.has_packed_snapshots())
     }
 
     /// Returns an error if the program has asked for packed rows, and can start only from a packed snapshot.
     pub(super) fn refusal_of_plain_snapshots(&self) -> Option<Error> {
-        let must_pack = self.loaded.is_none() && self.loader.row_form() == RowForm::Packed;
-        self.packer.as_ref().filter(|_| must_pack)?.obstacle()
+        let must_pack = self.loaded.is_none() && self.loader.rows().form == RowForm::Packed;
+        must_pack.then(|| self.packer.obstacle())?
     }
 
     /// Warns once if the consumer would have packed rows, had it started with `new`.
     pub(super) fn warn_if_rows_stay_plain(&mut self, new: &Loaded) {
-        if self.warns_of_packed_snapshots && new.has_packed_snapshots() {
-            self.warns_of_packed_snapshots = false;
+        if self.loader.rows().form == RowForm::PlainSinceStart && new.has_packed_snapshots() {
+            self.set_rows(RowPolicy::PLAIN);
             with_version(new.state.version().0, || {
                 tracing::warn!(
                     "version {} of {} has packed snapshots, but this consumer keeps plain rows, because it started with a \
@@ -67,11 +61,6 @@ impl Follower {
                 );
             });
         }
-    }
-
-    /// Tells whether the dataset has packed snapshots at the current version.
-    pub(in crate::consumer) fn has_packed_snapshots(&self) -> bool {
-        self.loaded.as_ref().is_some_and(Loaded::has_packed_snapshots)
     }
 
     /// Tells whether the current state must be loaded again, on another route.

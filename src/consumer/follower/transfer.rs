@@ -144,8 +144,9 @@ impl Follower {
 
     /// Gives a state that follows the current one its packed rows.
     pub(super) async fn pack(&self, new: &Loaded) {
-        if let Some(packer) = self.packer.as_ref().filter(|_| self.packs(new)) {
-            Box::pin(packer.prepare(&new.state, self.loaded.as_ref().map(|loaded| &*loaded.state))).await;
+        if self.packs(new) {
+            Box::pin(self.packer.prepare(&new.state, self.loaded.as_ref().map(|loaded| &*loaded.state)))
+                .await;
         }
     }
 

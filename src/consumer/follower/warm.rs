@@ -58,8 +58,8 @@ impl Follower {
         if self.test(&loaded).await.is_err() {
             return Ok(false);
         }
-        if let Some(packer) = self.packer.as_ref().filter(|_| loaded.has_packed_snapshots()) {
-            packer.warn_if_recorded_plain(&loaded.state);
+        if loaded.has_packed_snapshots() && self.packs(&loaded) {
+            self.packer.warn_if_recorded_plain(&loaded.state);
         }
         if self.pinned.is_none_or(|version| version == loaded.state.version()) {
             self.field_watch.serve(&loaded.state);

@@ -45,10 +45,17 @@ pub(crate) struct PublishedRows {
 /// The tasks of a consumer that wait for news of its packed shards.
 #[derive(Clone, Debug)]
 pub(crate) struct RowWatchers {
-    /// Wakes the task that replaces a damaged state.
+    /// Wakes the refresh that replaces a damaged state.
     pub(crate) repairer: Arc<Notify>,
-    /// Set if the consumer switches to plain rows when its program borrows a record.
+    /// `None` in a front end, which borrows no records.
     pub(crate) plain_reads: Option<Arc<PlainReads>>,
+}
+
+impl RowWatchers {
+    /// Tells whether the program has borrowed a record, so that its consumer should switch to plain rows.
+    pub(crate) fn is_switch_due(&self) -> bool {
+        self.plain_reads.as_ref().is_some_and(|plain_reads| plain_reads.is_switch_due())
+    }
 }
 
 // Programs read rows within `catch_unwind`. A panic while unpacking leaves at most a temporary file.

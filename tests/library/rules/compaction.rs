@@ -146,7 +146,7 @@ async fn a_panicking_compaction_is_retried_later_semantics_17_24() {
     assert_eq!((sections(&consumer.read()), cities(&consumer.read())), (0, cities(producer.state())));
 }
 
-/// A clock that panics when a test says so.
+/// A clock that panics on the thread of compactions when a test says so. The state directory reads it for each new file.
 struct PanickingClock {
     clock: Arc<dyn Clock>,
     panics: AtomicBool,
@@ -158,7 +158,8 @@ impl Clock for PanickingClock {
     }
 
     fn monotonic(&self) -> Duration {
-        assert!(!self.panics.load(Ordering::Relaxed), "the clock stopped");
+        let is_compacting = std::thread::current().name() == Some("hollowcast-background");
+        assert!(!(is_compacting && self.panics.load(Ordering::Relaxed)), "the clock stopped");
         self.clock.monotonic()
     }
 
