@@ -54,6 +54,19 @@ pub(crate) fn measure(tools: &Tools, rounds: u32) -> Result<String> {
     run(python("table.py").arg(&times))
 }
 
+/// Returns the table for the read of a vector of floats.
+pub(crate) fn measure_vectors(tools: &Tools, rounds: u32) -> Result<String> {
+    let servers = absolute(tools.servers.as_ref().context("vectors needs --servers")?)?;
+    let extension = absolute(tools.extension.as_ref().context("vectors needs --extension")?)?;
+    let folder = tempfile::tempdir()?;
+    run(Command::new(Path::new(SOURCES).join("vectors.sh"))
+        .arg(folder.path())
+        .env("ROUNDS", rounds.to_string())
+        .env("HOLLOWCAST_PROGRAM", absolute(tools.program()?)?)
+        .env("HOLLOWCAST_EXTENSION", extension)
+        .env("HOLLOWCAST_SERVERS", servers))
+}
+
 fn python(script: &str) -> Command {
     let mut command = Command::new("python3");
     command.arg(Path::new(SOURCES).join(script));

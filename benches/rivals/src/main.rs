@@ -51,8 +51,8 @@ struct Arguments {
     /// Number of records; each round looks up a tenth as many keys or addresses
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     records: u32,
-    /// Number of measured versions of movies, languages and producers, and of rounds of everyday, starts, network,
-    /// versions, service, memory and addresses
+    /// Number of measured versions of movies, languages and producers, and of rounds of everyday, vectors, starts,
+    /// network, versions, service, memory and addresses
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// How often files and first versions are published, and readers are started
@@ -81,6 +81,8 @@ struct Arguments {
 enum Part {
     /// Read real records by text keys into the types of a program, in five languages
     Everyday,
+    /// Read a vector of 384 floats by key in Java, Go and Python
+    Vectors,
     /// Publish, follow and read generated movies, beside all rivals but DuckDB
     #[expect(clippy::doc_markdown, reason = "it is the text of --help")]
     Movies,
@@ -118,12 +120,12 @@ fn main() -> Result<()> {
     if let [dataset, state_directory] = &arguments.follow[..] {
         return memory::limit::follow(dataset, state_directory);
     }
+    let medians = format!("Medians of {rounds} rounds");
     if arguments.has(Part::Everyday) {
-        arguments.show(
-            "everyday",
-            &format!("Medians of {rounds} rounds"),
-            &everyday::measure(tools, *rounds)?,
-        )?;
+        arguments.show("everyday", &medians, &everyday::measure(tools, *rounds)?)?;
+    }
+    if arguments.has(Part::Vectors) {
+        arguments.show("vectors", &medians, &everyday::measure_vectors(tools, *rounds)?)?;
     }
     if arguments.has(Part::Movies) || arguments.has(Part::Languages) {
         arguments.run_contest()?;

@@ -1,5 +1,5 @@
 // Command everyday measures the reads that programs write, on plain and packed rows, beside bbolt with CBOR.
-// Its arguments are a folder for its own files, and a data folder of prepare.py.
+// Its arguments are a folder for its own files, and a data folder of prepare.py or prepare_vectors.py.
 package main
 
 import (
@@ -34,15 +34,15 @@ func main() {
 		run[City](build, data, dataset)
 	case "browsers":
 		run[Feature](build, data, dataset)
+	case "vectors":
+		runVectors(build, data)
 	default:
-		log.Fatalf("the name of %s must begin with airports, cities or browsers", data)
+		log.Fatalf("the name of %s must begin with airports, cities, browsers or vectors", data)
 	}
 }
 
 func run[Whole summed](build, data, dataset string) {
-	lines := func(name string) []string {
-		return strings.Split(string(must(os.ReadFile(filepath.Join(data, name)))), "\n")
-	}
+	lines := func(name string) []string { return linesOf(filepath.Join(data, name)) }
 	asked := questions{lines("keys.txt"), lines("names.txt"), must(strconv.Atoi(lines("limit.txt")[0]))}
 	db := openBolt[Whole](filepath.Join(build, dataset+".bolt"), filepath.Join(data, "records.jsonl"))
 	defer func() { check(db.Close()) }()
@@ -56,6 +56,8 @@ func run[Whole summed](build, data, dataset string) {
 	}
 	measure(filepath.Base(data), trials, len(asked.keys))
 }
+
+func linesOf(file string) []string { return strings.Split(string(must(os.ReadFile(file))), "\n") }
 
 func check(err error) {
 	if err != nil {

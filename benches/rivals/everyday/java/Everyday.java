@@ -39,7 +39,7 @@ final class Everyday {
         keys = Files.readAllLines(folder.resolve("keys.txt"));
         names = Files.readAllLines(folder.resolve("names.txt"));
         limit = Long.parseLong(Files.readString(folder.resolve("limit.txt")).strip());
-        timing = new Timing(form, Math.min(keys.size(), names.size()));
+        timing = new Timing(form, "Hollow", Math.min(keys.size(), names.size()));
     }
 
     public static void main(String[] arguments) throws IOException {

@@ -22,17 +22,19 @@ final class Timing {
 
     private final List<Trial> trials = new ArrayList<>();
     private final String form;
+    private final String rival;
     private final int keyCount;
     private int position;
 
-    Timing(String form, int keyCount) {
+    Timing(String form, String rival, int keyCount) {
         this.form = form;
+        this.rival = rival;
         this.keyCount = keyCount;
     }
 
     /** A call reads this many records, beginning with the key at a position. It returns a checksum. */
-    void add(String read, int records, IntToLongFunction ours, IntToLongFunction hollow) {
-        for (Trial trial : List.of(new Trial(read, form, records, ours), new Trial(read, "Hollow", records, hollow))) {
+    void add(String read, int records, IntToLongFunction ours, IntToLongFunction theirs) {
+        for (Trial trial : List.of(new Trial(read, form, records, ours), new Trial(read, rival, records, theirs))) {
             if (ONLY.matcher(read + " " + trial.reader).find()) {
                 trials.add(trial);
             }
