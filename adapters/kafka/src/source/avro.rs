@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::avro_types::AvroTypes;
 use super::kind::Kind;
-use super::message::{push_comma, push_name, push_text};
+use super::message::{push_comma, push_float, push_name, push_text};
 
 /// The stack for parsing the deepest schema. Without optimisation, the library needs more than the default of 2 MiB.
 pub(super) const STACK_BYTES: usize = 8 << 20;
@@ -137,14 +137,6 @@ fn push_object<'v>(members: impl Iterator<Item = (&'v String, &'v Avro, &'v Kind
         push_json(value, kind, out);
     }
     out.push(b'}');
-}
-
-fn push_float(text: &str, out: &mut Vec<u8>) {
-    match text {
-        "NaN" => push_text(text, out),
-        "inf" | "-inf" => push_text(&text.replace("inf", "Infinity"), out),
-        number => out.extend(number.bytes()),
-    }
 }
 
 /// Accepts names that the specification forbids, as Confluent's clients do. Debezium makes them from topics and columns.

@@ -13,9 +13,9 @@ use super::message::{push_comma, push_name, push_text};
 use super::union::{Branch, Union};
 
 /// A named type counts each time it is used, so a short schema could otherwise fill the memory.
-const MAX_TYPES: usize = 100_000;
+pub(super) const MAX_TYPES: usize = 100_000;
 /// Names and defaults count as one more type for each so many bytes, because each use of their type repeats them.
-const NAME_BYTES: usize = 64;
+pub(super) const NAME_BYTES: usize = 64;
 /// The most types within each other. A chain of named types could otherwise overflow the stack.
 pub(super) const MAX_LEVELS: usize = 128;
 /// A longer default is ignored. It includes those of its fields, so a short one can stand for much.
@@ -170,7 +170,7 @@ impl AvroTypes {
                 .map(|()| json);
             let bytes = name.len() + aliases.concat().len() + default.as_ref().map_or(0, Vec::len);
             self.count(bytes / NAME_BYTES, level)?;
-            Ok(Field { name: name.to_owned(), kind, is_nullable, aliases, default })
+            Ok(Field { name: name.to_owned(), kind, is_nullable, aliases, default, number: None })
         });
         let fields = fields.collect::<Result<_, String>>()?;
         let names = schema["name"].as_str().map(str::to_owned).into_iter().chain(texts(&schema["aliases"]));

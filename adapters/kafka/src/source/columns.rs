@@ -80,8 +80,8 @@ fn compare(schema: &Schema, stored: &Type, kind: &Kind, path: &str, found: &mut 
                 compare(schema, value, kind, &format!("{path}[].value"), found);
             }
         }
-        // A union is stored as JSON, so it has none of the fields of a struct.
-        (Type::Struct(structure), Kind::Struct(_) | Kind::Union(_)) => {
+        // A union or an empty message is stored as JSON, so it has none of the fields of a struct.
+        (Type::Struct(structure), Kind::Struct(_) | Kind::Union(_) | Kind::Any) => {
             for field in &schema.structure(*structure).fields {
                 let (name, column) = (field.shown_name(), joined(path, field.shown_name()));
                 let same = kind.members().iter().find(|known| known.name == name);

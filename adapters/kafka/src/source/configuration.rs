@@ -19,6 +19,14 @@ pub struct KafkaConfiguration {
     pub(super) envelope: Envelope,
     #[serde(deserialize_with = "optional")]
     pub(super) registry: Option<String>,
+    #[serde(default)]
+    pub(super) descriptor_set: String,
+    #[serde(default)]
+    pub(super) messages: Vec<String>,
+    #[serde(default)]
+    pub(super) key_messages: Vec<String>,
+    #[serde(default)]
+    pub(super) raw_field: String,
     pub(super) invalid: InvalidMessages,
     pub(super) allow_uncompacted: bool,
     #[serde(with = "humantime_serde")]
@@ -65,6 +73,7 @@ impl TryFrom<String> for TypedTopic {
 pub(super) enum MessageFormat {
     Json,
     Avro,
+    Protobuf,
 }
 
 #[derive(Clone, Copy, Default, Deserialize, PartialEq, Eq)]

@@ -104,6 +104,11 @@ impl<'s> Decoder<'s> {
         header: Option<&[u8]>,
         bytes: &[u8],
     ) -> Result<Option<Payload>, Failure> {
+        if let Some(protobuf) = &self.setup.protobuf
+            && let Some(payload) = protobuf.key(topic, bytes)?
+        {
+            return Ok(Some(payload));
+        }
         if let Some(payload) = integer(self.setup.key_format, bytes)? {
             return Ok(Some(payload));
         }
@@ -120,13 +125,7 @@ impl<'s> Decoder<'s> {
     /// Reads a key in the format of the values, as an integer, or as plain JSON or text.
     fn key(&mut self, message: &mut Message, header: Option<&[u8]>, bytes: &[u8]) -> Result<(), Failure> {
         let Some(Payload { json, kind }) = self.key_payload(message.topic, header, bytes)? else {
-            let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-            message.key = vec![KeyPart::new(
-                "",
-                Value::Text(
-                    text.ok_or("it is binary, not text or JSON: for an integer, set kafka.key_format")?,
-                ),
-            )?];
+            message.key = vec![KeyPart::new("", Value::Text(self.plain_key(bytes)?))?];
             return Ok(());
         };
         let (document, mut converted) = (parse(&mut self.parser, &json)?, Vec::new());
@@ -142,7 +141,25 @@ impl<'s> Decoder<'s> {
         Ok(())
     }
 
+    /// Reads a key that is plain text. A Protobuf key is often valid UTF-8, but its tags and lengths are control
+    /// characters.
+    fn plain_key<'b>(&self, bytes: &'b [u8]) -> Result<&'b str, &'static str> {
+        let text = str::from_utf8(bytes).ok();
+        if self.setup.protobuf.is_some() {
+            return text.filter(|text| !text.contains(|letter: char| letter.is_ascii_control())).ok_or(
+                "it is binary, not text or JSON: for a Protobuf message, set kafka.key_messages; for an integer, set kafka.key_format",
+            );
+        }
+        text.filter(|text| !text.contains('\0'))
+            .ok_or("it is binary, not text or JSON: for an integer, set kafka.key_format")
+    }
+
     fn value(&mut self, message: &mut Message, header: Option<&[u8]>, bytes: &[u8]) -> Result<Body, Failure> {
+        if let Some(protobuf) = &self.setup.protobuf {
+            let (json, kind) = protobuf.value(message.topic, bytes)?;
+            message.kinds[1] = Some(kind);
+            return Ok(Body::Record { json, unavailable: Vec::new() });
+        }
         let prefixed = after_prefix(bytes).filter(|rest| rest.trim_ascii_start().starts_with(b"{"));
         let bytes = prefixed.filter(|_| self.setup.registry.is_none()).unwrap_or(bytes);
         let payload = match (&self.setup.registry, bytes.trim_ascii_start().first()) {
@@ -158,7 +175,9 @@ impl<'s> Decoder<'s> {
                 )
             }
             (None, Some(b'{')) => self.formats.connect(bytes)?,
-            (None, Some(0)) => return Err("the value is no JSON, and may be Avro: check kafka.format".into()),
+            (None, Some(0)) => {
+                return Err("the value is no JSON, and may be Avro or Protobuf: check kafka.format".into());
+            }
             (None, _) => return Err("the value is no JSON object".into()),
         };
         let Payload { json, kind } = match (payload, self.setup.envelope) {

@@ -282,7 +282,10 @@ impl Draft {
                 (Change::Deletion, Sink::All(_)) | (Change::Nothing, _) => Ok(()),
             };
             written.map_err(|error| match error.kind() {
-                ErrorKind::Invalid => refusal(format!("{}: {error}", message.place(&self.setup))),
+                ErrorKind::Invalid => {
+                    let report = format!("{}: {error}", message.place(&self.setup));
+                    refusal(self.setup.omitted.storable(report, &message, &self.setup))
+                }
                 _ => error.into(),
             })?;
         }

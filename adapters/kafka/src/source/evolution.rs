@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use anyhow::Result;
-use hollowcast::format::{MAX_TEXT_LENGTH, Tags};
+use hollowcast::format::Tags;
 use hollowcast::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
 use hollowcast::{Error, ErrorKind, Schema, State};
 use hollowcast_records::ingest::json_lines::JsonParser;
@@ -18,6 +18,7 @@ use super::columns;
 use super::configuration::Envelope;
 use super::journal::{Span, Window};
 use super::kind::Kind;
+use super::long_tag;
 use super::message::{Body, Message, parse};
 use super::resolution::Resolution;
 use super::setup::Setup;
@@ -85,22 +86,15 @@ pub(super) struct Arrivals<'d> {
 impl Evolution {
     /// Reads the tags of a version. Releases before 0.2.0 wrote none.
     pub(super) fn of(tags: &Tags) -> Self {
-        let parts = (0..).map_while(|number: usize| tags.get(&format!("{SCHEMAS_TAG}{number}")));
-        serde_json::from_str(&parts.map(String::as_str).collect::<String>()).unwrap_or_default()
+        serde_json::from_str(&long_tag::read(tags, SCHEMAS_TAG)).unwrap_or_default()
     }
 
     /// Returns the tags for a version with this schema.
     pub(super) fn tags(&self, schema: &Schema) -> Tags {
         let kept = self.0.iter().filter(|(name, all)| !all.is_empty() && schema.find_type(name).is_some());
-        let (kept, mut tags): (BTreeMap<_, _>, _) = (kept.collect(), Tags::new());
+        let kept: BTreeMap<_, _> = kept.collect();
         let json = serde_json::to_string(&kept).expect("all keys are texts");
-        let mut rest = if kept.is_empty() { "" } else { &json };
-        while !rest.is_empty() {
-            let end = (0..=MAX_TEXT_LENGTH).rfind(|end| rest.is_char_boundary(*end)).unwrap_or(rest.len());
-            tags.insert(format!("{SCHEMAS_TAG}{}", tags.len()), rest[..end].to_owned());
-            rest = &rest[end..];
-        }
-        tags
+        long_tag::parts(SCHEMAS_TAG, if kept.is_empty() { "" } else { &json })
     }
 
     /// Finds the newest schemas of a topic. Refuses one that loses a column of `stored`, and asks for a replay if stored records change.
@@ -111,7 +105,7 @@ impl Evolution {
         let newest = self.0.entry(type_name.clone()).or_default();
         let known = newest.len();
         for span in arrivals.last.iter().take_while(|_| backlog.has_schemas()) {
-            learn(newest, &backlog.read(*span, &mut window)?.message, setup.envelope);
+            learn(newest, &backlog.read(*span, &mut window)?.message, setup);
         }
         for (at, newest) in newest.iter_mut().enumerate() {
             let Some(kind) = newest.kind.clone() else { continue };
@@ -119,7 +113,7 @@ impl Evolution {
             lacking.retain(|it| !key.contains(&it.column));
             // Each schema of a topic has its own losses, because another one may still have the column.
             let mut accepted = newest.missing.clone();
-            if at >= known && !lacking.is_empty() {
+            if at >= known && !lacking.is_empty() && setup.protobuf.is_none() {
                 if !is_replay {
                     return Err(CopyAgain(format!("the earlier schemas of {type_name} are unknown")).into());
                 }
@@ -203,10 +197,18 @@ impl Arrivals<'_> {
         let is_new = |column: &&str| !fields.contains_key(*column) && !gone.iter().any(|it| it.contains('.'));
         let new: Vec<_> = kind.members().iter().map(|column| column.name.as_str()).filter(is_new).collect();
         let (columns, advice) = (gone.join(", "), fill_advice(type_name, &gone, &new));
-        let reason = format!(
-            "topic {name}, partition {partition}, offset {offset}: the schema lacks the column {columns}, which {type_name} \
-             has: {advice}; otherwise restore it, or set source.allow_missing"
-        );
+        let reason = match &self.setup.protobuf {
+            Some(protobuf) => format!(
+                "topic {name}: {} in kafka.descriptor_set lacks the field {columns}, which {type_name} has: {advice}; \
+                 otherwise restore it, or set source.allow_missing, which also removes its values from the records of \
+                 older messages",
+                protobuf.value_name(self.topic)
+            ),
+            None => format!(
+                "topic {name}, partition {partition}, offset {offset}: the schema lacks the column {columns}, which {type_name} \
+                 has: {advice}; otherwise restore it, or set source.allow_missing"
+            ),
+        };
         Err(Error::new(ErrorKind::Invalid, reason).losing(lost).into())
     }
 
@@ -219,7 +221,7 @@ impl Arrivals<'_> {
                 let entry = self.backlog.read(span, &mut window)?;
                 let Message { partition, offset, .. } = entry.message;
                 if self.published.get(partition as usize).is_some_and(|end| offset < *end) {
-                    learn(&mut newest, &entry.message, self.setup.envelope);
+                    learn(&mut newest, &entry.message, self.setup);
                 }
                 next = entry.earlier;
             }
@@ -235,19 +237,24 @@ impl Newest {
 }
 
 /// Takes the schema of a message, if it is the newest so far.
-fn learn(all: &mut Vec<Newest>, message: &Message, envelope: Envelope) {
+fn learn(all: &mut Vec<Newest>, message: &Message, setup: &Setup) {
     let (Body::Record { .. }, Some(kind)) = (&message.body, &message.kinds[1]) else { return };
     let Kind::Struct(record) = &**kind else { return };
     let (names, id) =
-        if envelope == Envelope::None { (&record.names[..], record.id) } else { (&[][..], None) };
+        if setup.envelope == Envelope::None { (&record.names[..], record.id) } else { (&[][..], None) };
     let Message { partition, offset, timestamp_ms, .. } = *message;
     let stamp = Stamp { id, partition, offset, timestamp_ms };
     let at = all.iter().position(|newest| newest.continues(names)).unwrap_or_else(|| {
         all.push(Newest { stamp, ..Newest::default() });
         all.len() - 1
     });
+    // The descriptor set decodes all messages, however old they are, so it is the only schema.
+    let is_only = setup.protobuf.is_some();
+    if is_only {
+        all.truncate(1);
+    }
     let newest = &mut all[at];
-    if stamp.follows(&newest.stamp) {
+    if is_only || stamp.follows(&newest.stamp) {
         (newest.stamp, newest.kind) = (stamp, Some(Arc::clone(kind)));
         for name in names {
             if !newest.names.contains(name) {

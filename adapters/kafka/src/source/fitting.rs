@@ -6,7 +6,7 @@ use anyhow::Result;
 use hollowcast::advice::{self, Advice, Term, command_line};
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::{
-    Inference, InferenceError, ObjectShape, Observed, Place, Rejection, infer_from_messages,
+    Inference, InferenceError, InferenceOptions, ObjectShape, Observed, Place, Rejection, infer_from_messages,
 };
 use hollowcast_records::ingest::ObjectObserver;
 
@@ -17,6 +17,7 @@ use super::null_elements;
 use super::rejections::Rejections;
 use super::rows::Rows;
 use super::setup::Topic;
+use super::vectors::Vectors;
 
 /// Stands for the partition of a single suspect. It sorts last, so that an error is about this message and cites the other one.
 const SUSPECT: u32 = u32::MAX;
@@ -30,6 +31,7 @@ pub(super) struct Fitting<'d> {
     accepted: (ObjectObserver, Option<Inference>),
     /// Messages that count because a later one was skipped.
     uncovered: Vec<Span>,
+    vectors: Vectors,
 }
 
 impl<'d> Fitting<'d> {
@@ -39,7 +41,8 @@ impl<'d> Fitting<'d> {
         known: &'d Schema,
         rejections: &'d Rejections,
     ) -> Self {
-        Self { topic, rows, known, rejections, accepted: Default::default(), uncovered: Vec::new() }
+        let (accepted, uncovered, vectors) = Default::default();
+        Self { topic, rows, known, rejections, accepted, uncovered, vectors }
     }
 
     /// Returns the schema for these messages; `None` if none of them is a record.
@@ -78,7 +81,7 @@ impl<'d> Fitting<'d> {
             let kinds = message.kinds.each_ref().map(|kind| kind.as_ref().map(std::sync::Arc::as_ptr));
             if matches!(message.body, Body::Record { .. }) && std::mem::replace(&mut declared, kinds) != kinds
             {
-                declare(message, &mut self.rows, &mut observer, place);
+                declare(message, &mut self.rows, &mut observer, &mut self.vectors, place);
             }
             let observed = self.rows.read(&entry, |document| {
                 observer.observe(document, place);
@@ -97,7 +100,8 @@ impl<'d> Fitting<'d> {
             return Ok(None);
         }
         observer.shape.shrink();
-        let rejection = match self.infer(&observer.shape) {
+        let options = self.vectors.options(self.topic, self.known)?;
+        let rejection = match self.infer(&observer.shape, &options) {
             Ok(inference) => {
                 self.accepted = (observer, Some(inference));
                 return Ok(None);
@@ -115,8 +119,8 @@ impl<'d> Fitting<'d> {
         }
     }
 
-    fn infer(&self, records: &ObjectShape) -> Result<Inference, Rejection> {
-        let Topic { type_name, options, labels, .. } = self.topic;
+    fn infer(&self, records: &ObjectShape, options: &InferenceOptions) -> Result<Inference, Rejection> {
+        let Topic { type_name, labels, .. } = self.topic;
         let (mut records, mut labels) = (Cow::Borrowed(records), Cow::Borrowed(labels));
         loop {
             let observed = Observed { type_name, key: self.rows.key, records: &records, files: &[] };
@@ -135,7 +139,13 @@ impl<'d> Fitting<'d> {
 }
 
 /// Declares the columns that the schemas of a message have.
-fn declare(message: &Message, rows: &mut Rows<'_>, observer: &mut ObjectObserver, place: Place) {
+fn declare(
+    message: &Message,
+    rows: &mut Rows<'_>,
+    observer: &mut ObjectObserver,
+    vectors: &mut Vectors,
+    place: Place,
+) {
     let [key_kind, Some(row)] = &message.kinds else { return };
     let row = rows.resolver.kind(row);
     for column in rows.key.iter().filter(|column| row.member(0, column).is_none()) {
@@ -145,6 +155,7 @@ fn declare(message: &Message, rows: &mut Rows<'_>, observer: &mut ObjectObserver
         });
         kind.unwrap_or(&Kind::Unknown).declare_member(column, &mut observer.shape, place);
     }
+    vectors.note(&row);
     row.declare_members(&mut observer.shape, place);
 }
 

@@ -1,4 +1,6 @@
 //! Finds the signs that Debezium or Kafka Connect loses data, in a sample of the messages.
+//!
+//! It also passes on the warnings about unknown fields of Protobuf, which the decoder finds in all messages.
 
 use std::sync::Arc;
 
@@ -63,6 +65,13 @@ impl Hazards {
                 if let Some(warning) = warning.filter(|_| !std::mem::replace(warned, true)) {
                     warnings.push(format!("topic {}: {}", topic.name, escaped(&warning)));
                 }
+            }
+        }
+        if let Some(protobuf) = &self.setup.protobuf {
+            for (at, topic) in self.setup.topics.iter().enumerate() {
+                let unknown = protobuf.take_warnings(at).into_iter();
+                warnings
+                    .extend(unknown.map(|warning| format!("topic {}: {}", topic.name, escaped(&warning))));
             }
         }
         warnings

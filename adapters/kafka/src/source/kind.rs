@@ -1,4 +1,4 @@
-//! What the schema of a message says about its values, in Avro and in Kafka Connect alike.
+//! What the schema of a message says about its values, in Avro, Protobuf and Kafka Connect alike.
 
 use std::sync::{Arc, OnceLock, Weak};
 
@@ -54,6 +54,8 @@ pub(super) struct Field {
     pub(super) aliases: Vec<String>,
     /// As the JSON in which values arrive; none for null.
     pub(super) default: Option<Vec<u8>>,
+    /// Only a field of Protobuf has a number.
+    pub(super) number: Option<u32>,
 }
 
 /// Leads to a record that was incomplete when it was named. It does not own the record, which contains it.
@@ -71,7 +73,14 @@ impl Record {
 
 impl Field {
     pub(super) fn new(name: &str, kind: Kind) -> Self {
-        Self { name: name.to_owned(), kind, is_nullable: true, aliases: Vec::new(), default: None }
+        Self {
+            name: name.to_owned(),
+            kind,
+            is_nullable: true,
+            aliases: Vec::new(),
+            default: None,
+            number: None,
+        }
     }
 }
 

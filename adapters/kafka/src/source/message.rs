@@ -107,6 +107,15 @@ pub(super) fn push_text(text: &str, out: &mut Vec<u8>) {
     serde_json::to_writer(out, text).expect("a text can be written to memory");
 }
 
+/// Appends a float from its `Debug` form. NaN and the infinities are strings in JSON.
+pub(super) fn push_float(text: &str, out: &mut Vec<u8>) {
+    match text {
+        "NaN" => push_text(text, out),
+        "inf" | "-inf" => push_text(&text.replace("inf", "Infinity"), out),
+        number => out.extend(number.bytes()),
+    }
+}
+
 /// Begins the next element of the list or object that `out` ends in.
 pub(super) fn push_comma(out: &mut Vec<u8>) {
     if !matches!(out.last(), Some(b'{' | b'[')) {

@@ -19,11 +19,14 @@ mod hazards;
 mod journal;
 mod key;
 mod kind;
+mod long_tag;
 mod message;
 mod metrics;
 mod moves;
 mod null_elements;
+mod omitted;
 mod position;
+mod protobuf;
 mod reader;
 mod registry;
 mod rejections;
@@ -36,12 +39,14 @@ mod topics;
 mod trail;
 mod unconverted;
 mod union;
+mod vectors;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
+use hollowcast::Dataset;
 use hollowcast_runtime::feed::{ChangeSource, SourceContext};
 use rdkafka::Offset;
 use tokio::task::block_in_place;
@@ -49,12 +54,15 @@ use tokio::task::block_in_place;
 pub use configuration::KafkaConfiguration;
 #[doc(hidden)]
 pub use decoder::decode_avro;
+#[doc(hidden)]
+pub use protobuf::decode_protobuf;
 use setup::Setup;
 use topics::TopicSource;
 
 /// Topics with the settings for reading them.
 pub struct KafkaSource {
     setup: Arc<Setup>,
+    dataset: Dataset,
     copy_every: Option<Duration>,
 }
 
@@ -62,12 +70,16 @@ impl KafkaSource {
     /// Checks the settings. A replay keeps its messages in `folder`.
     pub fn new(configuration: &KafkaConfiguration, context: &SourceContext, folder: PathBuf) -> Result<Self> {
         let copy_every = configuration.copy_every.as_deref().copied();
-        Ok(Self { setup: Arc::new(Setup::new(configuration, context, folder)?), copy_every })
+        let setup = Arc::new(Setup::new(configuration, context, folder)?);
+        Ok(Self { setup, dataset: context.dataset.clone(), copy_every })
     }
 
     /// Tries brokers, topics, registry and the last messages, and describes them in a line each. Needs a runtime with several threads.
     pub async fn check(&self) -> Result<String> {
-        let Setup { cluster, topics, registry, skips, .. } = &*self.setup;
+        let Setup { cluster, topics, registry, protobuf, skips, .. } = &*self.setup;
+        if self.setup.keeps_raw_bytes() {
+            self.setup.omitted.refresh(&self.dataset, &self.setup).await?;
+        }
         let survey = || {
             anyhow::Ok((
                 cluster.survey(Offset::Beginning)?,
@@ -84,6 +96,9 @@ impl KafkaSource {
             lines += &format!(
                 "reads {type_name} from {name} (partitions: {partitions}, messages: at most {messages})\n"
             );
+            if let Some(protobuf) = protobuf {
+                lines += &format!("decodes {type_name} as {}\n", protobuf.value_name(at));
+            }
         }
         if let Some(registry) = registry {
             registry.check().await?;

@@ -25,6 +25,8 @@ struct Skipped {
     /// For each topic.
     places: Vec<Vec<Place>>,
     reasons: Vec<String>,
+    /// The first reason, in a form that may be stored.
+    first: Option<String>,
 }
 
 impl Rejections {
@@ -33,6 +35,7 @@ impl Rejections {
             spans: HashSet::new(),
             places: vec![Vec::new(); setup.topics.len()],
             reasons: Vec::new(),
+            first: None,
         };
         Self { setup: Arc::clone(setup), skipped: Mutex::new(skipped) }
     }
@@ -42,12 +45,15 @@ impl Rejections {
         let cells: Vec<_> = message.key.iter().map(|part| part.cell.as_str()).collect();
         let key = if cells.is_empty() { String::new() } else { format!(", key {:.200}", cells.join(",")) };
         let reason = escaped(&format!("{}{key}: {reason}", message.place(&self.setup))).into_owned();
+        let storable = || self.setup.omitted.storable(reason.clone(), message, &self.setup);
         if !self.setup.skips {
+            let reason = storable();
             return Err(refusal(format!(
                 "{reason}; nothing is published until the key gets a valid message or a tombstone, or kafka.invalid is \"skip\""
             )));
         }
         let mut skipped = self.skipped();
+        skipped.first.get_or_insert_with(storable);
         skipped.spans.insert(span);
         skipped.places[message.topic].push((message.partition, message.offset));
         if skipped.reasons.len() < MAX_LOGGED {
@@ -61,7 +67,7 @@ impl Rejections {
     }
 
     pub(super) fn first(&self) -> Option<String> {
-        self.skipped().reasons.first().cloned()
+        self.skipped().first.clone()
     }
 
     /// Adds the skipped messages to the trails of their topics.

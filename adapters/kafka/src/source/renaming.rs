@@ -144,7 +144,8 @@ impl Renaming {
         renamed
     }
 
-    fn kind(&self, path: &str, written: &Kind) -> Kind {
+    /// Returns the kind that the column at `path` has after the renaming. The path of a whole row is empty.
+    pub(super) fn kind(&self, path: &str, written: &Kind) -> Kind {
         match written {
             Kind::List(element) => Kind::List(Box::new(self.kind(&format!("{path}[]"), element))),
             Kind::Map(values) => Kind::Map(Box::new(self.kind(&format!("{path}[].value"), values))),

@@ -11,10 +11,12 @@ use hollowcast_records::ingest::KeyParser;
 use hollowcast_records::ingest::json_lines::{Document, JsonParser};
 
 use super::backlog::{Backlog, Entry};
+use super::conversion::push_value;
 use super::evolution::Resolver;
 use super::journal::{Span, Window};
 use super::key::{self, KeyPart};
 use super::message::{Body, Failure, Message, member, parse, push_name};
+use super::protobuf::is_unset;
 use super::trail::Trail;
 
 /// Reads the records of one topic.
@@ -77,10 +79,16 @@ impl Rows<'_> {
             push_name(name, &mut whole);
             whole.extend(self.earlier_value(entry, name)?.bytes());
         }
-        let document = parse(&mut self.parser, json)?;
+        let (document, mut unset) = (parse(&mut self.parser, json)?, Vec::new());
         for (column, part) in self.key.iter().zip(key::arranged(&entry.message.key, self.key)?) {
             match member(document.members(), column) {
                 Some(value) if key::cell(value) == Some(&part.cell) => {}
+                // Protobuf has given a default to a key column that the value leaves out.
+                Some(value)
+                    if entry.message.kinds[1].as_ref().is_some_and(|row| is_unset(row, column, value)) =>
+                {
+                    unset.push(column.as_str());
+                }
                 Some(value) => {
                     let (found, cell) = (value.describe(), &part.cell);
                     return Err(
@@ -93,7 +101,18 @@ impl Rows<'_> {
                 }
             }
         }
-        if whole.len() == 1 {
+        if !unset.is_empty() {
+            let key = key::arranged(&entry.message.key, self.key)?;
+            for (name, value) in document.members() {
+                push_name(name, &mut whole);
+                match self.key.iter().position(|column| column == name && unset.contains(&name)) {
+                    Some(at) => key[at].push_json(&mut whole),
+                    None => push_value(value, &mut whole),
+                }
+            }
+            whole.push(b'}');
+            take(&parse(&mut self.parser, &whole)?)?;
+        } else if whole.len() == 1 {
             take(&document)?;
         } else {
             whole.extend(document.members().into_iter().next().map(|_| b','));

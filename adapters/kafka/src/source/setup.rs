@@ -10,6 +10,8 @@ use super::cluster::Cluster;
 use super::configuration::{
     Envelope, InvalidMessages, KafkaConfiguration, KeyFormat, MessageFormat, TypedTopic,
 };
+use super::omitted::Omitted;
+use super::protobuf::Protobuf;
 use super::registry::Registry;
 use super::renaming::FillSetting;
 use super::unconverted::Unconverted;
@@ -22,12 +24,15 @@ pub(super) struct Setup {
     pub(super) topics: Vec<Topic>,
     /// Only for Avro.
     pub(super) registry: Option<Registry>,
+    /// Only for Protobuf.
+    pub(super) protobuf: Option<Protobuf>,
     pub(super) key_format: KeyFormat,
     pub(super) envelope: Envelope,
     pub(super) allow_missing: bool,
     pub(super) fill: FillSetting,
     pub(super) skips: bool,
     pub(super) unconverted: Unconverted,
+    pub(super) omitted: Omitted,
     /// The folder for messages that do not fit the memory.
     pub(super) folder: PathBuf,
 }
@@ -82,18 +87,25 @@ impl Setup {
         }
         let registry = match (kafka.format, &kafka.registry) {
             (MessageFormat::Avro, Some(url)) => Some(Registry::new(url, settings.clone())?),
-            (MessageFormat::Json, None) => None,
+            (MessageFormat::Json | MessageFormat::Protobuf, None) => None,
             (MessageFormat::Avro, None) => bail!("Avro needs a schema registry: set kafka.registry"),
             (MessageFormat::Json, Some(_)) => {
                 bail!("kafka.registry is only for Avro: set kafka.format = \"avro\", or omit it for JSON")
             }
+            (MessageFormat::Protobuf, Some(_)) => {
+                bail!(
+                    "kafka.registry is only for Avro: remove it, because Protobuf uses kafka.descriptor_set"
+                )
+            }
         };
+        let topics: Vec<_> = kafka.topics.iter().map(|topic| Topic::new(topic, context)).collect();
         let names: Vec<_> = kafka.topics.iter().map(|topic| topic.name.clone()).collect();
         // Errors about rights name it.
         settings.topic = names.join(", ");
         Ok(Self {
             cluster: Cluster::new(settings, names, kafka.allow_uncompacted),
-            topics: kafka.topics.iter().map(|topic| Topic::new(topic, context)).collect(),
+            protobuf: Protobuf::new(kafka, &topics)?,
+            topics,
             registry,
             key_format: kafka.key_format,
             envelope: kafka.envelope,
@@ -101,8 +113,14 @@ impl Setup {
             fill: FillSetting::new(context.fill.clone()),
             skips: kafka.invalid == InvalidMessages::Skip,
             unconverted: Unconverted::default(),
+            omitted: Omitted::default(),
             folder,
         })
+    }
+
+    /// Returns whether records contain the bytes of their messages.
+    pub(super) fn keeps_raw_bytes(&self) -> bool {
+        self.protobuf.as_ref().is_some_and(|protobuf| protobuf.raw_field.is_some())
     }
 }
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
+use hollowcast::format::Tags;
 use hollowcast::producer::{ChangeWriter, Writer};
 use hollowcast::unfilled::FieldsByType;
 use hollowcast::{Error, ErrorKind, State};
@@ -20,6 +21,7 @@ use super::hazards::Hazards;
 use super::message::Message;
 use super::metrics::TopicMetrics;
 use super::position::{CLUSTER_TAG, Position, offsets_of};
+use super::protobuf::TYPES_TAG;
 use super::reader::{self, Reading};
 use super::setup::Setup;
 use super::trail::{Tips, Trail};
@@ -45,6 +47,8 @@ pub(super) struct TopicSource {
     /// The fields that the newest version does not fill.
     unfilled: FieldsByType,
     hazards: Arc<Mutex<Hazards>>,
+    /// What each version states about the message types of Protobuf; empty for other formats.
+    protobuf_tags: Tags,
 }
 
 impl TopicSource {
@@ -62,10 +66,11 @@ impl TopicSource {
             draft: None,
             needs_replay: false,
             unfilled: FieldsByType::default(),
+            protobuf_tags: Tags::new(),
         }
     }
 
-    /// Checks the topics, and that their cluster may continue the newest version.
+    /// Checks the topics, and that their cluster and the settings may continue the newest version.
     async fn attach(&mut self, newest: Option<&State>) -> Result<()> {
         self.draft = None;
         let setup = Arc::clone(&self.setup);
@@ -89,7 +94,10 @@ impl TopicSource {
         let continued = newest.filter(|newest| !self.context.replaces(newest));
         self.setup.unconverted.continue_from(continued.map(State::tags));
         self.setup.fill.continue_from(continued.map(State::schema));
-        Ok(())
+        if let Some(protobuf) = &self.setup.protobuf {
+            self.protobuf_tags = protobuf.tags_after(continued, &self.setup)?;
+        }
+        self.setup.omitted.refresh(&self.context.dataset, &self.setup).await
     }
 
     /// Makes [`CopyAgain`] an ordinary error, where a copy cannot begin at once.
@@ -160,8 +168,9 @@ impl ChangeSource for TopicSource {
         self.attach(newest).await?;
         let tags = newest.map(State::tags).cloned().unwrap_or_default();
         self.trails = Trail::all_of(&tags, &self.setup.topics, self.setup.skips);
+        let has_same_types = tags.get(TYPES_TAG) == self.protobuf_tags.get(TYPES_TAG);
         Ok(newest
-            .filter(|_| !self.needs_replay && self.setup.fill.is_stated_in(&tags))
+            .filter(|_| !self.needs_replay && has_same_types && self.setup.fill.is_stated_in(&tags))
             .and_then(|newest| Position::of(newest.tags(), &self.setup.topics)))
     }
 
@@ -261,6 +270,7 @@ impl ChangeSource for TopicSource {
             .filter(|stored| !draft.is_replay && stored.offsets == position.offsets && is_recent(stored));
         let mut tags = stored.as_ref().unwrap_or(position).tags(&self.setup.topics);
         tags.extend(draft.evolution.tags(&draft.schema));
+        tags.extend(self.protobuf_tags.clone());
         self.setup.fill.state(&mut tags);
         self.setup.unconverted.state(&mut tags);
         draft.rejections.mark(&mut draft.trails);

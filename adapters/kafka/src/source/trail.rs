@@ -7,9 +7,10 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, UNIX_EPOCH};
 
-use hollowcast::format::{MAX_TAGS, MAX_TEXT_LENGTH, Tags};
+use hollowcast::format::{MAX_TAGS, Tags};
 use serde::{Deserialize, Serialize};
 
+use super::long_tag;
 use super::message::Message;
 use super::position::{caught_up_of, offsets_of};
 use super::setup::Topic;
@@ -69,9 +70,8 @@ fn fingerprint(message: &Message) -> Option<u32> {
 impl Trail {
     /// Reads the trails of a version. Older releases state none, and may have skipped any message if the source `skips`.
     pub(super) fn all_of(tags: &Tags, topics: &[Topic], skips: bool) -> Vec<Self> {
-        let pieces = (0..).map_while(|number| tags.get(&format!("{TRAIL_TAG}{number}")));
         let mut stated: BTreeMap<String, Self> =
-            serde_json::from_str(&pieces.map(String::as_str).collect::<String>()).unwrap_or_default();
+            serde_json::from_str(&long_tag::read(tags, TRAIL_TAG)).unwrap_or_default();
         let of_topic = |topic: &Topic| {
             let offsets = offsets_of(tags, topic)?;
             if let Some(trail) = stated.remove(&topic.type_name) {
@@ -89,11 +89,10 @@ impl Trail {
     /// Adds the trails to the tags of a position, if there is room.
     pub(super) fn state_all(trails: &[Self], topics: &[Topic], tags: &mut Tags) {
         let named: BTreeMap<_, _> = topics.iter().map(|topic| &topic.type_name).zip(trails).collect();
-        let json = serde_json::to_vec(&named).expect("trails can be written to memory");
-        // The names of types are ASCII.
-        let pieces = json.chunks(MAX_TEXT_LENGTH).map(|piece| String::from_utf8_lossy(piece).into_owned());
+        let json = serde_json::to_string(&named).expect("trails can be written to memory");
+        let pieces = long_tag::parts(TRAIL_TAG, &json);
         if tags.len() + pieces.len() + RESERVED_TAGS <= MAX_TAGS {
-            tags.extend(pieces.enumerate().map(|(number, piece)| (format!("{TRAIL_TAG}{number}"), piece)));
+            tags.extend(pieces);
         }
     }
 
