@@ -13,6 +13,7 @@ mod objects;
 mod packed;
 mod patches;
 mod postgres;
+mod protobuf;
 mod publication;
 mod rules;
 mod schema;
@@ -25,7 +26,7 @@ use anyhow::{Context, Result};
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 32] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 33] = [
     ("agent", || Ok(Box::new(agent::conversation))),
     ("announcement", || Ok(Box::new(objects::announcement))),
     ("avro", || Ok(avro::start())),
@@ -50,6 +51,7 @@ pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 32] = [
     ("plan", distributed::plans),
     ("postgres", postgres::start),
     ("postgres-client", || Ok(Box::new(postgres::client))),
+    ("protobuf", || Ok(Box::new(protobuf::message))),
     ("receipt", distributed::receipts),
     ("report", || Ok(Box::new(objects::report))),
     ("rules", || Ok(Box::new(rules::revision))),
