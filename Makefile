@@ -229,10 +229,10 @@ test-debezium: ## Carry the history SEED=1 from PostgreSQL through a real Debezi
 	cargo build --profile examples --locked -p hollowcast-kafka-trials --features programs $(if $(HOLLOWCAST_PROGRAM),,-p hollowcast-cli)
 	$(TARGET_DIR)/examples/test-debezium --seed $(or $(SEED),1)
 
-bench-kafka: ## Replay MESSAGES=1000000 Kafka messages, also with kills, next to a plain consumer and `publish`; HOLLOWCAST_PROGRAM may name a built program
-	scripts/servers.sh kafka
+bench-kafka: ## Replay MESSAGES=1000000 Kafka messages, also with kills, next to a plain consumer and `publish`, and compare the CPU time of JSON, Avro and Protobuf; ONLY=replay or ONLY=formats chooses a part; HOLLOWCAST_PROGRAM may name a built program
+	scripts/servers.sh kafka protobuf
 	$(if $(HOLLOWCAST_PROGRAM),,cargo build --release --locked -p hollowcast-cli)
-	cargo run --profile examples --locked -p hollowcast-kafka-trials --features programs --bin bench-kafka -- --program $(or $(HOLLOWCAST_PROGRAM),$(TARGET_DIR)/release/hollowcast) --messages $(or $(MESSAGES),1000000)
+	cargo run --profile examples --locked -p hollowcast-kafka-trials --features programs --bin bench-kafka -- --program $(or $(HOLLOWCAST_PROGRAM),$(TARGET_DIR)/release/hollowcast) --messages $(or $(MESSAGES),1000000) $(if $(ONLY),--only $(ONLY))
 
 .PHONY: bench-packed-host
 bench-packed-host: ## Compare what a packed and a plain host spend on following versions; needs Linux; OPTIONS=--help lists the options; HOLLOWCAST_PROGRAM may name a built program

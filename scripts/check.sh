@@ -118,6 +118,7 @@ suite_postgres() {
 
 suite_kafka() {
     needs kafka || return
+    is_short || needs protobuf || return
     programs
     if is_short; then local -x TRIALS=changes_follow_the_replay; fi
     tests "Kafka as a source" --test source
@@ -317,12 +318,12 @@ scripts_pass_their_linters() {
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
-    "$python_tool" ruff check --quiet --no-cache scripts tests/{ci,columns,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,logins,portable,production,servers} || return
+    "$python_tool" ruff check --quiet --no-cache scripts tests/{ci,columns,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,kafka,logins,portable,production,servers} || return
     (cd tests/released && "${mypy[@]}" ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py bindings/corpus/objects/python/*.py tests/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/columns/*.py || return
     "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/{.,everyday}/*.py integration/{logins,portable,servers/releases}/*.py || return
-    "${mypy[@]}" --ignore-missing-imports integration/{age,production} || return
+    "${mypy[@]}" --ignore-missing-imports integration/{age,production} integration/kafka/tests/source/protobuf/oracle.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent --ignore-missing-imports --allow-subclassing-any benches/rivals/everyday/python || return
     "${mypy[@]}" --ignore-missing-imports integration/frameworks/*.py || return
     (cd bindings/corpus && "${mypy[@]}" ./*.py)

@@ -242,6 +242,11 @@ if [[ "$wanted" = *" bus-clients "* ]]; then
     clients="confluent-kafka==2.16.2 nats-py==2.17.0 nkeys==0.2.1"
     install bus-clients "$clients $(python3 -V 2>&1)" pip3 "install Python 3.11 or newer, and pip" pip_install "$clients" & installs+=($!)
 fi
+# Only the full suite `kafka` and `make bench-kafka` need Confluent's serializer, and Google's decoder and compiler.
+if [[ "$wanted" = *" protobuf "* ]]; then
+    protobuf="confluent-kafka[schemaregistry,protobuf]==2.16.2 protobuf==7.37.1 grpcio-tools==1.86.1"
+    install protobuf "$protobuf $(python3 -V 2>&1)" pip3 "install Python 3.11 or newer, and pip" pip_install "$protobuf" & installs+=($!)
+fi
 # Only `make test-frameworks` needs them.
 if [[ "$wanted" = *" node-tools "* ]]; then from_npm node-tools npm "install Node.js 20 or newer" & installs+=($!); fi
 # Only `make dist` needs it.

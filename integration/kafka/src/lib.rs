@@ -2,6 +2,7 @@
 
 #![forbid(unsafe_code)]
 
+mod protoc;
 mod service;
 mod topic;
 
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use hollowcast_processes::{KafkaServer, Polling};
+pub use protoc::{protoc, python_with_protobuf};
 pub use service::Service;
 pub use topic::Topic;
 

@@ -56,8 +56,10 @@ impl Service {
     pub fn start(&mut self, settings: &str) -> Result<()> {
         self.kill();
         self.configure(settings)?;
-        let mut command = self.command(&["produce", "--config"]);
-        command.arg(self.folder().join("produce.toml")).env("HOLLOWCAST_DATASET", self.folder().join("data"));
+        // A process begins in a folder of its own, but the paths in the settings are relative to that of the service.
+        let mut command = self.prepare(Path::new("sh"));
+        command.args(["-c", r#"cd "$0" && exec "$1" produce --config produce.toml"#]);
+        command.args([self.folder(), &self.program]).env("HOLLOWCAST_DATASET", self.folder().join("data"));
         let (ready, log) = (Ready::Listens(self.address), self.folder().join("log"));
         self.process.insert(Process::new("hollowcast", tempfile::tempdir()?, command, ready, log)?).spawn()
     }
@@ -79,6 +81,17 @@ impl Service {
         self.logs("copied the source")
     }
 
+    /// Returns the CPU time of the running service, in user and kernel mode. Needs Linux.
+    pub fn cpu_time(&self) -> Result<Duration> {
+        let id = self.process.as_ref().and_then(Process::id).context("the service does not run")?;
+        let path = format!("/proc/{}/stat", id.as_raw_nonzero());
+        let status = std::fs::read_to_string(&path).with_context(|| format!("cannot read {path}"))?;
+        // Fields 14 and 15 count hundredths of a second. Field 2 is the name, in parentheses.
+        let fields = status.rsplit(')').next().unwrap_or_default().split_whitespace();
+        let ticks = fields.skip(11).take(2).map(str::parse::<u64>).sum::<Result<u64, _>>()?;
+        Ok(Duration::from_millis(10 * ticks))
+    }
+
     /// The working folder of commands. The dataset is `./data` in it.
     #[must_use]
     pub fn folder(&self) -> &Path {
@@ -88,9 +101,14 @@ impl Service {
     /// Prepares a command of the program.
     #[must_use]
     pub fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(&self.program);
+        let mut command = self.prepare(&self.program);
+        command.args(arguments);
         command
-            .args(arguments)
+    }
+
+    fn prepare(&self, program: &Path) -> Command {
+        let mut command = Command::new(program);
+        command
             .envs(self.variables.clone())
             .current_dir(self.folder())
             .env("HOLLOWCAST_STATE_DIR", self.folder().join("state"));

@@ -1,5 +1,7 @@
 //! Messages that cannot become records.
 
+use std::path::Path;
+
 use anyhow::{Result, ensure};
 use serde_json::json;
 
@@ -90,4 +92,27 @@ pub(crate) fn a_live_producer_obeys_stored_rules(site: &Site) -> Result<()> {
     ensure!(service.records("Item")? == [json!({"id": 1, "price": 1})], "a version breaks the rule");
     topic.put("1", r#"{"id":1,"price":2}"#)?;
     service.reaches("Item", json!([{"id": 1, "price": 2}]))
+}
+
+pub(crate) fn a_stored_refusal_quotes_no_omitted_column(site: &Site) -> Result<()> {
+    let (topic, mut service) = site.open(1, &[])?;
+    std::fs::write(service.folder().join("old.csv"), "id,born\n1,2001-02-03\n")?;
+    service.run(&["publish", "./data", "Item=old.csv", "--key=id", "--omit=born"])?;
+    // A repeated member is quoted before anything looks at the columns.
+    topic.put("1", r#"{"id":1,"born":{"a secret":1,"a secret":2}}"#)?;
+    service.start(&format!("{KEY}\nreplace_version = 1"))?;
+    service.logs("a secret")?;
+    service.logs("refused: ")?;
+    let stored = stored_text(&service.folder().join("data"))?;
+    ensure!(stored.contains("partition 0, offset 0") && !stored.contains("a secret"), "{stored}");
+    Ok(())
+}
+
+/// Returns the content of all files in a folder.
+fn stored_text(path: &Path) -> Result<String> {
+    if !path.is_dir() {
+        // The producer may have just renamed a temporary file.
+        return Ok(String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned());
+    }
+    std::fs::read_dir(path)?.map(|entry| stored_text(&entry?.path())).collect()
 }

@@ -7,12 +7,14 @@ mod hazards;
 mod invalid;
 mod losses;
 mod moves;
+mod protobuf;
 mod reading;
 mod registry;
 mod renames;
 mod restarts;
 mod stored;
 mod values;
+mod vectors;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -128,6 +130,17 @@ fn trials_on_one_broker() -> Result<()> {
         debezium::unavailable_values_are_kept_without_an_envelope,
         debezium::a_forgotten_envelope_is_named_and_can_be_mended,
         debezium::plain_avro_has_logical_types_references_and_guids,
+        invalid::a_stored_refusal_quotes_no_omitted_column,
+        vectors::new_lists_of_floats_are_compact_and_never_round_doubles,
+        protobuf::protobuf_records_equal_those_of_googles_decoder,
+        protobuf::protobuf_keys_identify_records_and_tombstones,
+        protobuf::protobuf_example_of_the_guide_leads_to_a_lookup,
+        protobuf::protobuf_fields_are_unknown_until_they_are_added,
+        protobuf::protobuf_fields_are_renamed_or_removed_only_with_consent,
+        protobuf::protobuf_numbers_change_only_if_the_version_is_replaced,
+        protobuf::protobuf_settings_are_named_at_startup_and_by_the_check,
+        protobuf::protobuf_that_is_malformed_is_held_or_skipped,
+        protobuf::protobuf_keeps_no_raw_bytes_beside_an_omitted_column,
     ];
     let wanted = std::env::var("TRIALS").unwrap_or_default();
     for word in wanted.split(',') {

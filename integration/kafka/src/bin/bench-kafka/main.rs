@@ -1,13 +1,21 @@
-//! Replays a topic with repeated keys and tombstones: how long it takes, and whether it is right after kills.
+//! Replays a topic with repeated keys and tombstones: how long it takes, whether it is right after kills, and what each
+//! format costs.
 
-use std::path::PathBuf;
+mod application;
+mod formats;
+#[path = "../../../tests/source/registry.rs"]
+#[expect(dead_code, reason = "only the trials make the registry fail")]
+mod registry;
+
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use clap::Parser;
+use application::{Application, Product};
+use clap::{Parser, ValueEnum};
 use hollowcast_kafka_trials::{Service, Topic, restart_broker, start_broker};
+use hollowcast_processes::KafkaServer;
 use rdkafka::Message;
-use serde_json::Value;
 
 const SETTINGS: &str = "[source]\nkey = ['id']";
 const ROUNDS: usize = 3;
@@ -22,51 +30,17 @@ struct Options {
     /// The number of messages. They have a third as many keys, and every tenth one is a tombstone.
     #[arg(long, default_value_t = 1_000_000)]
     messages: usize,
+    /// Run only this part
+    #[arg(long)]
+    only: Option<Part>,
 }
 
-/// Writes messages, and keeps the last value of each key.
-struct Application {
-    topic: Topic,
-    random: fastrand::Rng,
-    values: Vec<Option<String>>,
-    sent: usize,
-}
-
-impl Application {
-    fn send(&mut self, count: usize) -> Result<()> {
-        for _ in 0..count {
-            let (id, number, cents) =
-                (self.random.usize(..self.values.len()), self.sent, self.random.u32(..100_000));
-            let (price, stocked) = (f64::from(cents) / 100.0, cents % 2 == 0);
-            let value = (self.random.u8(..10) > 0).then(|| {
-                format!(r#"{{"id":{id},"name":"product {number} of the catalogue","price":{price:?},"stocked":{stocked},"revision":{number}}}"#)
-            });
-            self.topic
-                .queue(self.topic.message(id.to_string().as_bytes(), value.as_ref().map(String::as_bytes)))?;
-            (self.values[id], self.sent) = (value, number + 1);
-        }
-        self.topic.flush()
-    }
-
-    fn lines(&self) -> String {
-        self.values.iter().flatten().map(|value| format!("{value}\n")).collect()
-    }
-
-    /// Fails unless the dataset has just the last values. Returns their number.
-    fn compare(&self, service: &Service) -> Result<usize> {
-        let (found, expected) = (service.run(&["export", "./data", "--sorted"])?, self.lines());
-        let (count, wanted) = (found.lines().count(), expected.lines().count());
-        ensure!(count == wanted, "the dataset has {count} records instead of {wanted}");
-        for (found, expected) in
-            found.lines().zip(expected.lines()).filter(|(found, expected)| found != expected)
-        {
-            ensure!(
-                found.parse::<Value>()? == expected.parse::<Value>()?,
-                "expected {expected}, found {found}"
-            );
-        }
-        Ok(count)
-    }
+#[derive(Clone, Copy, PartialEq, ValueEnum)]
+enum Part {
+    /// JSON next to a plain consumer and `publish`, and with kills
+    Replay,
+    /// The CPU time for JSON, Avro and Protobuf; needs Linux
+    Formats,
 }
 
 fn seconds(work: impl FnOnce() -> Result<()>) -> Result<f64> {
@@ -75,17 +49,22 @@ fn seconds(work: impl FnOnce() -> Result<()>) -> Result<f64> {
 }
 
 fn main() -> Result<()> {
-    let Options { program, messages } = Options::parse();
+    let Options { program, messages, only } = Options::parse();
     let mut broker = start_broker()?;
+    if only != Some(Part::Formats) {
+        replay(&program, &mut broker, messages)?;
+    }
+    if only != Some(Part::Replay) {
+        formats::compare(&program, broker.address(), messages)?;
+    }
+    Ok(())
+}
+
+fn replay(program: &Path, broker: &mut KafkaServer, messages: usize) -> Result<()> {
     let topic = Topic::create(broker.address(), "products", 4, &[])?;
-    let mut application = Application {
-        topic,
-        random: fastrand::Rng::with_seed(1),
-        values: vec![None; messages / 3 + 1],
-        sent: 0,
-    };
+    let mut application = Application::new(topic, messages, Product::json);
     application.send(messages)?;
-    let new_service = |topic: &Topic| Service::new(&program, &[("Product", topic)]);
+    let new_service = |topic: &Topic| Service::new(program, &[("Product", topic)]);
 
     let mut best = [f64::MAX; 3];
     for round in 1..=ROUNDS {
@@ -133,7 +112,7 @@ fn main() -> Result<()> {
 
     broker.process.kill();
     service.answers("/readyz", "Kafka cannot be reached")?;
-    restart_broker(&mut broker)?;
+    restart_broker(broker)?;
     application.send(messages / 50)?;
     let records = service.until(Duration::from_secs(1), || application.compare(&service))?;
     println!("after a kill of the broker: {} messages equal {records} records", application.sent);
