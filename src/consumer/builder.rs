@@ -315,6 +315,14 @@ impl ConsumerBuilder {
         self
     }
 
+    /// Does the same for the members of a class; see [`State::name_members`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn name_members(self, type_name: &str, paths: Vec<crate::state::MemberPath>) -> Self {
+        self.field_watch.name_members(type_name, paths);
+        self
+    }
+
     /// Refuses versions that the generated type `T` cannot read, as a test of [`accept`](Self::accept).
     ///
     /// [`Consumer::table`] protects a running program. This also protects its start, which then serves the last version of the host.

@@ -1,9 +1,10 @@
-//! The columns that a dataset remembers to leave out of files.
+//! The columns that a dataset remembers to leave out.
 //!
 //! Each manifest passes them on in its tags. Release 0.2.1 drops those, and retention may then delete the
 //! last manifest that had them, so one object beside the log has a copy.
 
 pub(crate) mod copy;
+pub(crate) mod path;
 
 use crate::format::{OMITTED, Tags};
 use crate::schema::FieldsByType;

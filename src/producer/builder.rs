@@ -64,6 +64,7 @@ pub(super) struct Settings {
     pub(super) uncertain_types: Vec<String>,
     /// The columns that files leave out; `None` for those of the newest version.
     pub(super) omissions: Option<crate::omitted::Omissions>,
+    pub(super) known_omissions: Option<super::omitted_columns::KnownOmissions>,
     /// Whether `lacking` comes from declarations.
     pub(super) declares_fields: bool,
     /// Tells the user of a loss of fields.
@@ -106,6 +107,7 @@ impl ProducerBuilder {
             uncertain_types: Vec::new(),
             declares_fields: false,
             omissions: None,
+            known_omissions: None,
             warn: Arc::new(|text| tracing::warn!("{text}")),
             publishes_schema: false,
             announcer: Announcer::new(&dataset),

@@ -6,6 +6,7 @@ use futures::FutureExt;
 use futures::future::{BoxFuture, join};
 
 use super::newest::Baseline;
+use super::omitted_columns::OmittedColumns;
 use super::prepare::Preparation;
 use super::rollback::RestoredContent;
 use super::snapshot_policy::weight;
@@ -205,6 +206,7 @@ impl Producer {
             let kind = writer.kind;
             let (baseline, records) = writer.finish()?;
             self.tracker.reach(CycleStep::Populated);
+            let omitted = OmittedColumns::validator(self.omitted_columns(kind).await?, &baseline);
             let progress = self.loader.progress();
             progress.stage(Stage { name: "comparing and encoding", unit: Unit::Records, total: None });
             let (due, due_later) = self.snapshot_due(options.snapshot);
@@ -225,7 +227,8 @@ impl Producer {
             });
             let restores = restored.as_ref().map(|restored| restored.version);
             let same_content = restored.map(|restored| Arc::new(restored) as Arc<dyn Validator>);
-            let validators: Vec<_> = self.settings.all_validators().into_iter().chain(same_content).collect();
+            let validators: Vec<_> =
+                self.settings.all_validators().into_iter().chain(same_content).chain(omitted).collect();
             let (before, after) = (Arc::clone(self.state()), Arc::clone(&prepared.state));
             // Deleting the spool takes about as long as writing it, so that happens during the upload.
             let spool = changes.types.first().map(|change| Arc::clone(&change.written.spool));

@@ -8,6 +8,7 @@ use futures::future::BoxFuture;
 use super::error::findings;
 use super::loss_warning::LossWarning;
 use super::newest::{self, Newest};
+use super::omitted_columns::OmittedColumns;
 use super::packed_warning::PackedWarning;
 use super::prepare::Preparation;
 use super::snapshot_policy::SnapshotDue;
@@ -86,10 +87,12 @@ impl Standby {
         writer: CycleWriter,
     ) -> BoxFuture<'_, Result<DryRun>> {
         async move {
-            let (kind, validators) = (writer.kind, self.settings.all_validators());
+            let (kind, mut validators) = (writer.kind, self.settings.all_validators());
             let wording = self.settings.wording;
             let worded = |finding: Message| finding.worded(wording).to_string();
             let (baseline, records) = writer.finish()?;
+            let omitted = self.settings.read_omitted_columns(kind, self.log.dataset(), &newest).await?;
+            validators.extend(OmittedColumns::validator(omitted, &baseline));
             let never = SnapshotDue::BeyondDelta(u64::MAX);
             let preparation =
                 Preparation::new(&self.settings, &self.loader, &newest, baseline, &options, never);

@@ -52,6 +52,7 @@ mod left_behind;
 mod listener;
 mod loss_warning;
 mod newest;
+mod omitted_columns;
 mod packed_warning;
 mod prepare;
 mod publish;

@@ -48,7 +48,7 @@ impl Remembered {
         !(self.is_recovered && self.is_signed) && self.omissions.columns.contains(type_name, column)
     }
 
-    async fn at(
+    pub(super) async fn at(
         dataset: &Dataset,
         (id, version): (DatasetId, Version),
         manifest: Option<&Manifest>,
@@ -110,6 +110,7 @@ impl Producer {
     /// Sets the omissions of the next versions. With `None`, they pass those of the newest version on.
     #[doc(hidden)]
     pub fn set_omissions(&mut self, omissions: Option<Omissions>) {
+        self.settings.known_omissions.take_if(|_| omissions.is_some());
         self.settings.omissions = omissions;
     }
 

@@ -83,7 +83,7 @@ pub use index::{
 };
 pub use key::Key;
 pub(crate) use key::check_key;
-pub(crate) use naming::NameListener;
+pub(crate) use naming::{MemberPath, NameListener};
 pub use narrow::NarrowError;
 pub(crate) use natural_key::natural_key_bytes;
 pub use natural_key::{KeyValue, KeyValues, NaturalKey};

@@ -5,10 +5,16 @@ use std::sync::{Arc, Weak};
 use super::State;
 use crate::schema::FieldsByType;
 
+/// The way from a record to a member of a class. Each step has the names that its member reads, the preferred name first.
+pub(crate) type MemberPath = Vec<Vec<String>>;
+
 /// Learns of the fields that a program names.
 pub(crate) trait NameListener: Send + Sync {
     /// Takes dotted paths from a record.
     fn name_paths(&self, paths: FieldsByType);
+
+    /// Takes the members of a class.
+    fn name_members(&self, type_name: &str, paths: Vec<MemberPath>);
 
     /// Takes a derived struct.
     #[cfg(feature = "derive")]
@@ -21,6 +27,14 @@ impl State {
     pub fn name_fields(&self, type_name: &str, paths: Vec<String>) {
         if let Some(listener) = self.name_listener() {
             listener.name_paths(FieldsByType::of_type(type_name, paths));
+        }
+    }
+
+    /// Does the same for the members of a class. Each step of a path has all names that its member reads.
+    #[doc(hidden)]
+    pub fn name_members(&self, type_name: &str, paths: Vec<MemberPath>) {
+        if let Some(listener) = self.name_listener() {
+            listener.name_members(type_name, paths);
         }
     }
 

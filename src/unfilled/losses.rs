@@ -2,9 +2,10 @@
 
 use super::{FieldsByType, StoredField, fields_of, filled_fields};
 use crate::identifiers::Version;
-use crate::schema::{Field, FieldKind, Schema};
+use crate::schema::Schema;
 use crate::state::{RowBuffer, State};
-use crate::wire::{DynamicStruct, ElementSize, Pointer, element_size, field_values};
+use crate::wire::DynamicStruct;
+use crate::wire::field_values::{self, has_value};
 
 /// The losses that a writer refuses. The producer warns of all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -136,17 +137,4 @@ fn retain_with_values(
     let mut is_filled =
         found.into_iter().map(|(some_have, some_lack)| some_have && !(some_lack && may_follow_changes));
     fields.retain(|_| is_filled.next() == Some(true));
-}
-
-/// Tells whether a field differs from one that was never written.
-fn has_value<'s>(schema: &Schema, holder: DynamicStruct<'s>, field: &'s Field) -> bool {
-    let (FieldKind::Slot { offset, value_type, .. }, None) = (&field.kind, field.discriminant) else {
-        return holder.is_set(field);
-    };
-    match element_size(schema, value_type) {
-        ElementSize::Pointer | ElementSize::Composite { .. } => {
-            !matches!(holder.reader().pointer(*offset), Ok(Pointer::Null))
-        }
-        size => holder.reader().bits(*offset, size.bits()) != 0,
-    }
 }

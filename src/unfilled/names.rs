@@ -8,6 +8,7 @@ use crate::fleet::NamedFields;
 #[cfg(feature = "derive")]
 use crate::record::private::{Description, Plan};
 use crate::schema::{Field, FieldKind, Schema, StructIndex, Type};
+use crate::state::MemberPath;
 
 /// The names of the fields that are read of some structs and groups. All fields of any other one are read.
 type UsedFields = BTreeMap<StructIndex, BTreeSet<String>>;
@@ -26,6 +27,8 @@ pub(crate) enum Spelling {
 pub(crate) struct Names {
     /// Dotted paths from a record, as `require` takes them.
     pub(crate) paths: FieldsByType,
+    /// The members of classes, by type.
+    pub(crate) members: BTreeMap<String, BTreeSet<MemberPath>>,
     /// The paths of indexes. They do not tell what else the program reads.
     pub(crate) indexed: FieldsByType,
     /// Fields under the names that manifests have for them.
@@ -44,6 +47,7 @@ impl Names {
         }
         [&self.paths, &self.indexed, &self.stored].iter().all(|list| list.0.is_empty())
             && self.by_struct.is_empty()
+            && self.members.is_empty()
     }
 
     /// Returns the named fields of the loaded `types`, including those that the schema lacks.
@@ -58,8 +62,12 @@ impl Names {
                 for path in paths {
                     let inner = format!("{path}.");
                     let next = paths.range(inner.clone()..).next();
-                    found.add_path(root, path, !next.is_some_and(|next| next.starts_with(&inner)));
+                    let is_whole = !next.is_some_and(|next| next.starts_with(&inner));
+                    found.add_path(root, path, step_in_records, is_whole);
                 }
+            }
+            for path in self.members.get(type_name).into_iter().flatten() {
+                found.add_member(root, path);
             }
             #[cfg(feature = "derive")]
             for own in self.records.values().filter(|own| own.name == type_name) {
@@ -70,7 +78,7 @@ impl Names {
             }
             named.is_partial |= found.names.is_empty();
             for path in self.indexed.get(type_name).into_iter().flatten() {
-                found.add_path(root, path, false);
+                found.add_path(root, path, step_in_index, false);
             }
             named.fields.0.insert(type_name.clone(), found.names);
         }
@@ -132,24 +140,68 @@ fn matched(schema: &Schema, owner: StructIndex, names: &BTreeSet<(String, Spelli
             found.add(&place, name);
             continue;
         }
-        let (whole, group) = (spelling.applied(name), spelling.applied(name) + ".");
-        let is_similar = |field: &&StoredField<'_>| {
-            let path = spelling.applied(&field.path);
-            path == whole || path.starts_with(&group)
+        // The name of a field, or of the group around it.
+        let similar_name = |field: &StoredField<'_>| {
+            let path = &field.path;
+            let groups = path.match_indices('.').map(|(at, _)| &path[..at]);
+            // A point may also be part of the name of a column.
+            let groups = groups.filter(|group| step_in_records(schema, owner, group).is_some());
+            groups.chain([&path[..]]).find(|stored| spelling.matches(name, stored)).map(str::to_owned)
         };
-        let similar: Vec<_> = fields.iter().filter(is_similar).map(|field| field.name.clone()).collect();
+        let mut similar: Vec<_> =
+            fields.iter().filter_map(|field| Some((similar_name(field)?, field.name.clone()))).collect();
+        if similar.iter().any(|(stored, _)| stored == name) {
+            similar.retain(|(stored, _)| stored == name);
+        }
+        // Of several similar names, such a reader takes none.
+        let is_ambiguous = *spelling == Spelling::Similar && similar.iter().any(|it| it.0 != similar[0].0);
         // A field that another version has shown under its stored name is missing only once.
         let is_stored_name =
-            |(other, how): &(String, Spelling)| *how < *spelling && spelling.applied(other) == whole;
-        if similar.is_empty() && !names.iter().any(is_stored_name) {
-            found.add_path(owner, name, false);
+            |(other, how): &(String, Spelling)| *how < *spelling && spelling.matches(other, name);
+        if is_ambiguous {
+            found.add(&place, name);
+        } else if !similar.is_empty() || names.iter().any(is_stored_name) {
+            found.names.extend(similar.into_iter().map(|(_, field)| field));
+        } else if *spelling == Spelling::Exact {
+            found.add_path(owner, name, step_in_records, false);
+        } else {
+            found.add(&place, name);
         }
-        found.names.extend(similar);
     }
     found.names
 }
 
+/// Finds the field of a struct that a dotted path begins with. Returns its position, and the rest of the path.
+type Step = for<'p> fn(&Schema, StructIndex, &'p str) -> Option<(usize, Option<&'p str>)>;
+
+/// Takes only the names that records have, as each decoder does. The longest name wins.
+fn step_in_records<'p>(
+    schema: &Schema,
+    holder: StructIndex,
+    path: &'p str,
+) -> Option<(usize, Option<&'p str>)> {
+    let fields = &schema.structure(holder).fields;
+    let mut ends = [path.len()].into_iter().chain(path.rmatch_indices('.').map(|(at, _)| at));
+    ends.find_map(|end| {
+        Some((fields.iter().position(|field| field.shown_name() == &path[..end])?, path.get(end + 1..)))
+    })
+}
+
+/// Also takes the names in the schema, such as `unitPrice` for the column `unit_price`, as an index does.
+fn step_in_index<'p>(
+    schema: &Schema,
+    holder: StructIndex,
+    path: &'p str,
+) -> Option<(usize, Option<&'p str>)> {
+    schema.step(holder, path, |_| true).ok()
+}
+
 impl Spelling {
+    /// Tells whether two names count as the same.
+    pub(crate) fn matches(self, one: &str, other: &str) -> bool {
+        self.applied(one) == self.applied(other)
+    }
+
     fn applied(self, name: &str) -> String {
         match self {
             Self::Exact => name.to_owned(),
@@ -205,17 +257,17 @@ impl Found<'_> {
     }
 
     /// Adds the fields along a path. If it `is_whole`, also all that lies within the last one.
-    fn add_path(&mut self, root: StructIndex, path: &str, is_whole: bool) {
+    fn add_path(&mut self, root: StructIndex, path: &str, step: Step, is_whole: bool) {
         let (schema, mut place, mut rest) = (self.schema, Place::of(root), Some(path));
         while let Some(path) = rest {
-            let Ok((at, tail)) = schema.step(place.holder, path, |_| true) else {
+            let Some((at, tail)) = step(schema, place.holder, path) else {
                 return self.add(&place, path);
             };
             let field = &schema.structure(place.holder).fields[at];
             let Some(inner) = self.enter(&place, field) else { return };
             // A path may spell out the `value` of an optional group.
             let is_optional = matches!(field.kind, FieldKind::Group(_)) && inner.prefix.is_empty();
-            let is_unknown = |tail: &&str| schema.step(inner.holder, tail, |_| true).is_err();
+            let is_unknown = |tail: &&str| step(schema, inner.holder, tail).is_none();
             rest = tail
                 .filter(|_| is_optional)
                 .filter(is_unknown)
@@ -226,6 +278,22 @@ impl Found<'_> {
         if is_whole {
             self.add_used(&place, &UsedFields::new(), &mut HashSet::new());
         }
+    }
+
+    /// Adds the fields that lead to a member of a class, and all that lies within the last field.
+    fn add_member(&mut self, root: StructIndex, path: &MemberPath) {
+        let mut place = Place::of(root);
+        for (at, names) in path.iter().enumerate() {
+            let fields = &self.schema.structure(place.holder).fields;
+            let stored = names.iter().find_map(|name| fields.iter().find(|field| field.shown_name() == name));
+            let Some(field) = stored else {
+                let rest: Vec<_> = path[at..].iter().filter_map(|names| names.first().cloned()).collect();
+                return self.add(&place, &rest.join("."));
+            };
+            let Some(inner) = self.enter(&place, field) else { return };
+            place = inner;
+        }
+        self.add_used(&place, &UsedFields::new(), &mut HashSet::new());
     }
 
     fn add_used(&mut self, place: &Place, used: &UsedFields, seen: &mut HashSet<StructIndex>) {

@@ -82,3 +82,45 @@ fn a_long_list_continues_in_further_tags() {
     assert!(!UNFILLED.write(&long, &mut full));
     assert_eq!(full.len(), MAX_TAGS);
 }
+
+#[test]
+fn a_name_counts_as_stored_only_if_its_reader_finds_the_field() {
+    let text = |name: &str, column: &str, ordinal| {
+        let mut member = MemberDeclaration::field(name, ordinal, Type::Text);
+        member.set_original_name(column);
+        member
+    };
+    let members = vec![
+        text("id", "id", 0),
+        text("isBlocked", "is_blocked", 1),
+        text("ab", "a_b", 2),
+        text("aB", "A-B", 3),
+    ];
+    let mut declaration = SchemaDeclaration::default();
+    declaration.add_type("Item", &["id"], members);
+    let schema = std::sync::Arc::new(Schema::from_declaration(&declaration).unwrap());
+    let resolved = |add: &dyn Fn(&mut names::Names)| {
+        let mut names = names::Names::default();
+        add(&mut names);
+        Vec::from_iter(names.resolve(&schema, &["Item".to_owned()]).fields.names()).join(" ")
+    };
+    assert_eq!(resolved(&|names| names.paths.insert("Item", "isBlocked")), "Item.isBlocked");
+    assert_eq!(resolved(&|names| names.indexed.insert("Item", "isBlocked")), "Item.is_blocked");
+    let member = vec![vec!["isBlocked".to_owned(), "is_blocked".to_owned()]];
+    assert_eq!(
+        resolved(&|names| names.members.extend([("Item".into(), [member.clone()].into())])),
+        "Item.is_blocked"
+    );
+    for (name, spelling, expected) in [
+        ("isBlocked", Spelling::Exact, "Item.isBlocked"),
+        ("isBlocked", Spelling::AnyCase, "Item.isBlocked"),
+        ("IS_BLOCKED", Spelling::AnyCase, "Item.is_blocked"),
+        ("isBlocked", Spelling::Similar, "Item.is_blocked"),
+        ("a_b", Spelling::Similar, "Item.a_b"),
+        ("ab", Spelling::Similar, "Item.ab"),
+    ] {
+        let found =
+            resolved(&|names| names.by_struct.extend([("Item".into(), [(name.into(), spelling)].into())]));
+        assert_eq!(found, expected, "{name} {spelling:?}");
+    }
+}

@@ -9,7 +9,7 @@ use crate::advice::escaped;
 use crate::fleet::{Membership, NamedFields};
 use crate::identifiers::Version;
 use crate::schema::Schema;
-use crate::state::{NameListener, State};
+use crate::state::{MemberPath, NameListener, State};
 
 /// The fields that the program of one consumer names. It does no work while those and the schema stay.
 #[derive(Default)]
@@ -113,6 +113,10 @@ impl NameListener for FieldWatch {
         if is_new {
             self.name(|names| names.paths.merge(paths));
         }
+    }
+
+    fn name_members(&self, type_name: &str, paths: Vec<MemberPath>) {
+        self.name(|names| names.members.entry(type_name.to_owned()).or_default().extend(paths));
     }
 
     #[cfg(feature = "derive")]

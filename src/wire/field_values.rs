@@ -1,7 +1,7 @@
 //! Visits the values of chosen fields, at any depth of a record.
 
-use super::{DynamicStruct, DynamicValue, MAX_NESTING};
-use crate::schema::{Field, Type};
+use super::{DynamicStruct, DynamicValue, ElementSize, MAX_NESTING, Pointer, element_size};
+use crate::schema::{Field, FieldKind, Schema, Type};
 
 /// Calls `visit` for each occurrence of a `chosen` field, with its position in `chosen` and the struct that holds it.
 ///
@@ -36,5 +36,18 @@ fn descend<'s>(
             }
         }
         _ => {}
+    }
+}
+
+/// Tells whether a field differs from one that was never written.
+pub(crate) fn has_value<'s>(schema: &Schema, holder: DynamicStruct<'s>, field: &'s Field) -> bool {
+    let (FieldKind::Slot { offset, value_type, .. }, None) = (&field.kind, field.discriminant) else {
+        return holder.is_set(field);
+    };
+    match element_size(schema, value_type) {
+        ElementSize::Pointer | ElementSize::Composite { .. } => {
+            !matches!(holder.reader().pointer(*offset), Ok(Pointer::Null))
+        }
+        size => holder.reader().bits(*offset, size.bits()) != 0,
     }
 }

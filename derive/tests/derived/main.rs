@@ -8,6 +8,7 @@ mod flattened;
 mod json_fields;
 mod lookups;
 mod losses;
+mod omitted;
 mod owned;
 mod plain_reads;
 mod scans;

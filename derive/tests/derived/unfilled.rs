@@ -165,3 +165,14 @@ async fn a_flattened_option_without_any_stored_field_is_unfilled() -> Result<()>
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_rollback_that_empties_a_required_field_is_refused_semantics_38() -> Result<()> {
+    let fixture = Fixture::of_csv("id\n1\n", &[]).await;
+    fixture.publish_file(".csv", "id,value\n1,5\n", &[]).await;
+    let consumer = fixture.consumer().record::<crate::Item<i64>>().start().await?;
+    Box::pin(fixture.producer().start().await?.rollback(Version(1))).await?;
+    assert_refused(consumer.refresh().await, &["Item.value", "make the field an Option"]);
+    assert_eq!(consumer.read().get::<crate::Item<i64>>(1)?.unwrap().value, 5);
+    Ok(())
+}

@@ -1,6 +1,8 @@
 //! A feed with the safeguards of the producer service.
 
+use hollowcast::omitted::Omissions;
 use hollowcast::tools::Refusal;
+use hollowcast::unfilled::FieldsByType;
 
 use super::*;
 use crate::journal::INVALID_PRICE;
@@ -117,6 +119,37 @@ async fn a_version_from_elsewhere_is_replaced_only_by_its_number() {
         assert_eq!((content(&newest), newest.tables().len()), ((2, Some(1), vec![[1, 10]]), 1));
         feed.stop().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_source_with_an_omitted_column_is_refused() {
+    let world = World::new(&[(1, Some(10))]);
+    let producer = Producer::builder(&dataset(world.store.clone()), journal::schema()).memory(Memory::Heap);
+    let mut producer = producer.start().await.unwrap();
+    let columns = FieldsByType::of_type("Price", ["price".to_owned()]);
+    producer.set_omissions(Some(Omissions { columns, ..Omissions::default() }));
+    let mut options = CycleOptions::default();
+    options.tags.insert("journal.position".to_owned(), "0".to_owned());
+    mark_fed(&mut options.tags, "a journal");
+    let record = journal::record(7, 0);
+    let populate = |writer: &Writer| writer.add_words(writer.type_index("Price")?, record.words());
+    producer.cycle_with(options, populate).await.unwrap();
+    producer.stop().await;
+
+    // Changes with and without safeguards, and a copy.
+    let starts: [fn(&World) -> Running; 3] = [
+        World::start,
+        |world| world.start_guarded(|_| ()),
+        |world| world.start_guarded(|guards| guards.context.replace_version = 1),
+    ];
+    for start in starts {
+        let feed = start(&world);
+        let obstacle = feed.obstacle().await;
+        assert!(obstacle.contains("omits the column price of Price"), "{obstacle}");
+        assert!(obstacle.contains("--include price"), "{obstacle}");
+        feed.stop().await;
+    }
+    assert_eq!(world.journal.newest().await.unwrap().version().0, 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -123,6 +123,7 @@ impl Driver {
     async fn new_build(&mut self, options: CycleOptions, estimates: &[Estimate]) -> Result<Build> {
         ensure_storable("the message", &options.message)?;
         self.producer.restore().await?;
+        self.producer.refuse_omitted_in_schema(estimates).await?;
         self.producer.ownership.first_heartbeat().await;
         self.delete_staged().await;
         let Producer { settings, log, newest, .. } = &mut *self.producer;

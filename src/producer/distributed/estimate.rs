@@ -15,7 +15,7 @@ const MAX_RECORDS: u64 = 2_000_000_000;
 /// A type that has input, with its expected size. A wrong size costs time and memory, but the version is right.
 #[derive(Clone, Debug)]
 pub struct Estimate {
-    pub(super) type_name: String,
+    pub(in crate::producer) type_name: String,
     records: u64,
     bytes: u64,
     tasks: Option<u32>,

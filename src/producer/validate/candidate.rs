@@ -76,12 +76,12 @@ impl<'c> Candidate<'c> {
     }
 
     /// Returns the index of a type among the tables of the new state.
-    pub(super) fn index_of(&self, type_name: &str) -> Option<usize> {
+    pub(in crate::producer) fn index_of(&self, type_name: &str) -> Option<usize> {
         self.after.tables().iter().position(|table| table.name() == type_name)
     }
 
     /// Iterates over [`Candidate::changes`] in parallel.
-    pub(super) fn par_changes(
+    pub(in crate::producer) fn par_changes(
         &self,
         index: usize,
     ) -> impl ParallelIterator<Item = ChangedRecord<'c>> + use<'c> {

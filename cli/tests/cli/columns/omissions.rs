@@ -89,6 +89,17 @@ fn a_published_column_is_omitted_as_a_loss() {
 }
 
 #[test]
+fn an_edit_gives_an_omitted_column_no_new_value() {
+    let all = "id,price,cost\n1,5,3\n";
+    let sandbox = dataset("1.csv", all, &[]);
+    sandbox.publish("1.csv", all, &["--omit=cost", "--allow-missing"]).succeeds();
+    sandbox.run("set", &["1", "cost=4"]).fails(3, &["omits the column cost of Item", "--include cost"]);
+    sandbox.run("rollback", &["1"]).succeeds();
+    sandbox.run("set", &["1", "price=6"]).succeeds();
+    sandbox.run("set", &["1", "cost=4"]).fails(3, &["omits the column cost of Item"]);
+}
+
+#[test]
 fn neither_another_letter_case_nor_a_repeated_header_publishes_it() {
     let sandbox = private();
     sandbox.change("--merge", "2.csv", "id,COST\n1,3\n", &["--new-column"]).fails(2, &["--omit COST"]);
@@ -158,6 +169,7 @@ fn the_samples_keep_their_omission() {
         if warns {
             sandbox.publish("2.csv", "id,price,cost\n1,9,3\n", &[]).fails(7, &["omitted/columns is damaged"]);
             fs::write(&copy, &whole).unwrap();
+            sandbox.run("set", &["1", "cost=77"]).fails(3, &["omits the column cost"]);
         }
         let published = sandbox.publish("2.csv", "id,price,cost\n1,9,3\n", &[]).succeeds();
         assert_eq!(published.stderr.contains("warning: a writer older than 0.2.2"), warns, "{published:?}");
