@@ -265,7 +265,7 @@ impl<'s> Source<'s> {
 
     pub(super) fn bytes(self) -> Mapped<Cow<'s, [u8]>> {
         if matches!(self.node.value_type, Type::List(_)) {
-            return self.elements(u8::read).map(Cow::Owned);
+            return self.numbers().map(Cow::Owned);
         }
         match self.scalar()? {
             Scalar::Bytes(bytes) => Ok(bytes.into()),
@@ -350,6 +350,17 @@ impl<'s> Source<'s> {
             all.push(read(element).map_err(|error| within(error, index))?);
         }
         Ok(all)
+    }
+
+    /// Reads a list of numbers, which is one copy if the dataset has the same type.
+    #[inline]
+    pub(super) fn numbers<N: Readable<'s> + bytemuck::Pod>(self) -> Mapped<Vec<N>> {
+        if matches!(&self.node.form, Form::List(element, _) if element.is_exact)
+            && let Some(numbers) = self.pointer()?.list()?.and_then(ListReader::numbers)
+        {
+            return Ok(numbers.to_vec());
+        }
+        self.elements(N::read)
     }
 
     /// Reads the entries of a map.

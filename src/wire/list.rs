@@ -250,6 +250,14 @@ impl<'a> ListReader<'a> {
         Ok(self.words())
     }
 
+    /// Returns the elements of a list of numbers, or `None` if they have another width than `N`.
+    #[inline]
+    pub(crate) fn numbers<N: bytemuck::Pod>(self) -> Option<&'a [N]> {
+        let is_data = !matches!(self.element(), ElementSize::Pointer | ElementSize::Composite { .. });
+        (is_data && self.element().bits() as usize == 8 * size_of::<N>())
+            .then(|| &bytemuck::cast_slice(self.words())[..self.len as usize])
+    }
+
     /// Returns the bytes of data, or of any other list of bytes.
     #[inline]
     pub fn data(self) -> Result<&'a [u8], WireError> {

@@ -51,6 +51,7 @@ function structDecoder(compile) {
  */
 function listDecoder(decodeElement) {
   if (decodeElement === SCALARS.text) return decodeTexts;
+  if (decodeElement === SCALARS.number) return decodeNumbers;
   return (tape) => {
     const count = tape.cell();
     if (Number.isNaN(count)) return tape.escaped();
@@ -71,6 +72,23 @@ function decodeTexts(tape) {
   if (count === 0) return [];
   const list = new Array(count | 0);
   for (let index = 0; index < list.length; index++) list[index] = SCALARS.text(tape);
+  return list;
+}
+
+/**
+ * Copies the cells of a list of numbers, without a call for each element.
+ * @type {Decoder}
+ */
+function decodeNumbers(tape) {
+  const count = tape.cell();
+  if (Number.isNaN(count)) return tape.escaped();
+  if (count === 0) return [];
+  const list = new Array(count | 0);
+  const { cells, nextCell } = tape;
+  let index = 0;
+  for (; index < list.length && !Number.isNaN(cells[nextCell + index]); index++) list[index] = cells[nextCell + index];
+  tape.nextCell += index;
+  for (; index < list.length; index++) list[index] = SCALARS.number(tape);
   return list;
 }
 

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use encoding_rs::mem::convert_utf8_to_utf16_without_replacement;
 use hollowcast::schema::Schema;
 use hollowcast::tools::conversion::{
-    Allowance, ConversionPlan, FieldPlan, PlannedList, PlannedStruct, PlannedValue, PointerDefaults,
+    Allowance, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct, PlannedValue, PointerDefaults,
 };
 use hollowcast::wire::StructReader;
 use smallvec::SmallVec;
@@ -193,11 +193,41 @@ impl<'c> Tape<'c> {
             return Err(Failure::new("INVALID", problem));
         }
         self.cells.push(count.into());
+        if list.numbers().is_some_and(|numbers| self.numbers(numbers)) {
+            return Ok(());
+        }
         for index in 0..count {
             let element = list.get(index, &mut self.allowance)?;
             self.value(compiled, element)?;
         }
         Ok(())
+    }
+
+    /// Writes all elements of a list at once. Returns false, and writes nothing, if one of them needs an escape.
+    fn numbers(&mut self, numbers: Numbers<'_>) -> bool {
+        match numbers {
+            Numbers::Int8(all) => self.extend(all, |_| true, f64::from),
+            Numbers::Int16(all) => self.extend(all, |_| true, f64::from),
+            Numbers::Int32(all) => self.extend(all, |_| true, f64::from),
+            Numbers::Int64(all) => {
+                self.extend(all, |it| it.unsigned_abs() <= MAX_SAFE_INTEGER, |it| it as f64)
+            }
+            Numbers::UInt8(all) => self.extend(all, |_| true, f64::from),
+            Numbers::UInt16(all) => self.extend(all, |_| true, f64::from),
+            Numbers::UInt32(all) => self.extend(all, |_| true, f64::from),
+            Numbers::UInt64(all) => self.extend(all, |it| it <= MAX_SAFE_INTEGER, |it| it as f64),
+            Numbers::Float32(all) => self.extend(all, |it| !it.is_nan(), f64::from),
+            Numbers::Float64(all) => self.extend(all, |it| !it.is_nan(), |it| it),
+        }
+    }
+
+    fn extend<N: Copy>(&mut self, numbers: &[N], fits: impl Fn(N) -> bool, cell: impl Fn(N) -> f64) -> bool {
+        // Without an early exit, the compiler can test several numbers at once.
+        let all_fit = numbers.iter().fold(true, |all_fit, number| all_fit & fits(*number));
+        if all_fit {
+            self.cells.extend(numbers.iter().copied().map(cell));
+        }
+        all_fit
     }
 
     #[inline(always)]

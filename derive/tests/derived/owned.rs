@@ -164,3 +164,20 @@ async fn a_program_that_has_asked_for_packed_rows_keeps_them_when_it_borrows() -
     assert_eq!(packed_rows(&consumer), COUNT - 5);
     Ok(())
 }
+
+#[tokio::test]
+async fn lists_of_numbers_are_copied_or_converted() -> Result<()> {
+    type Narrow = (Vec<f32>, Vec<i16>, Vec<u64>, Vec<i8>);
+    let (fixture, most) = (Fixture::new(), u64::from(u32::MAX));
+    let stored: Narrow = (vec![0.5, -2.0, f32::INFINITY], vec![-3, 0, 4, 5, 6], vec![most], vec![]);
+    fixture.publish().all(&crate::items([stored.clone()])).await?;
+    assert_eq!(fixture.first::<crate::Item<Narrow>>().await?.value, stored);
+    // The same width is not enough for a copy.
+    let other = fixture.first::<crate::Item<(Vec<f64>, Vec<i64>, Vec<f64>, Vec<u8>)>>().await;
+    assert_eq!(
+        other?.value,
+        (vec![0.5, -2.0, f64::INFINITY], vec![-3, 0, 4, 5, 6], vec![4_294_967_295.0], vec![])
+    );
+    assert!(fixture.first::<crate::Item<(Vec<f32>, Vec<u16>)>>().await.is_err());
+    Ok(())
+}

@@ -53,6 +53,19 @@ macro_rules! primitive {
     };
 }
 
+/// Implements `read_list` for numbers, unless the type has its own.
+macro_rules! read_list {
+    () => {
+        #[inline]
+        fn read_list(from: Source<'_>) -> Mapped<Vec<Self>> {
+            from.numbers()
+        }
+    };
+    ($own:item) => {
+        $own
+    };
+}
+
 macro_rules! integers {
     ($($own:ty, $stored:ident, $width:literal $({ $writing:item $reading:item })?;)+) => {$(
         primitive! {
@@ -67,7 +80,7 @@ macro_rules! integers {
 
                 $(const IS_BYTE: bool = true; $writing)?
             }
-            { $($reading)? }
+            { read_list!($($reading)?); }
         }
 
         impl Value for NonZero<$own> {
@@ -120,7 +133,7 @@ primitive! {
     f64, Float64, 64, Uses::ALL.without_key();
     bits: f64::to_bits, f64::from_bits;
     scalar: Scalar::Float, float;
-    {} {}
+    {} { read_list!(); }
 }
 
 primitive! {
@@ -130,7 +143,7 @@ primitive! {
         let wide = float(stored)?;
         Some(wide as f32).filter(|rounded| rounded.is_finite() == wide.is_finite())
     };
-    {} {}
+    {} { read_list!(); }
 }
 
 #[inline(never)]

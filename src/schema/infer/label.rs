@@ -61,7 +61,9 @@ impl Declared {
         }
         let are_decimals = self.label.as_ref().is_some_and(Logical::is_decimal);
         self.value_type = match (&self.value_type, &later.value_type) {
-            (Type::Int64 | Type::UInt64, Type::Float64) => Type::Float64,
+            (Type::Int64 | Type::UInt64 | Type::Float32, Type::Float64)
+            | (Type::Int64 | Type::UInt64, Type::Float32)
+            | (Type::Float32, Type::Int64 | Type::UInt64) => Type::Float64,
             (Type::Int64, Type::UInt64) => Type::UInt64,
             (_, Type::Text) if are_decimals => Type::Text,
             (own, _) => own.clone(),

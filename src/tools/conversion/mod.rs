@@ -8,7 +8,7 @@ mod plan;
 mod read;
 
 pub use plan::{ConversionPlan, FieldPlan, PointerDefaults};
-pub use read::{PlannedList, PlannedStruct, PlannedText, PlannedValue};
+pub use read::{Numbers, PlannedList, PlannedStruct, PlannedText, PlannedValue};
 
 use super::json::JsonError;
 use crate::error::{Error, ErrorKind};

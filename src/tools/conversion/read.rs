@@ -106,10 +106,66 @@ impl<'a> PlannedList<'a> {
         matches!(self.element, ValueKind::Inline { .. })
     }
 
+    /// Returns all elements at once, if they are numbers.
+    #[inline]
+    #[must_use]
+    pub fn numbers(self) -> Option<Numbers<'a>> {
+        let list = self.reader;
+        match *self.element {
+            ValueKind::Float32 => list.numbers().map(Numbers::Float32),
+            ValueKind::Float64 => list.numbers().map(Numbers::Float64),
+            ValueKind::Signed { unused_bits: 0 } => list.numbers().map(Numbers::Int64),
+            ValueKind::Signed { unused_bits: 32 } => list.numbers().map(Numbers::Int32),
+            ValueKind::Signed { unused_bits: 48 } => list.numbers().map(Numbers::Int16),
+            ValueKind::Signed { .. } => list.numbers().map(Numbers::Int8),
+            ValueKind::Unsigned { unused_bits: 0 } => list.numbers().map(Numbers::UInt64),
+            ValueKind::Unsigned { unused_bits: 32 } => list.numbers().map(Numbers::UInt32),
+            ValueKind::Unsigned { unused_bits: 48 } => list.numbers().map(Numbers::UInt16),
+            ValueKind::Unsigned { .. } => list.numbers().map(Numbers::UInt8),
+            _ => None,
+        }
+    }
+
     /// Reads the element at `index`, which is below [`PlannedList::count`].
     #[inline(always)]
     pub fn get(self, index: u32, allowance: &mut Allowance) -> Result<PlannedValue<'a>> {
         read(self.element, InList(self.reader, index), self.depth, allowance)
+    }
+}
+
+/// The elements of a list of numbers.
+#[derive(Clone, Copy, Debug)]
+#[allow(missing_docs)]
+pub enum Numbers<'a> {
+    Int8(&'a [i8]),
+    Int16(&'a [i16]),
+    Int32(&'a [i32]),
+    Int64(&'a [i64]),
+    UInt8(&'a [u8]),
+    UInt16(&'a [u16]),
+    UInt32(&'a [u32]),
+    UInt64(&'a [u64]),
+    Float32(&'a [f32]),
+    Float64(&'a [f64]),
+}
+
+impl<'a> Numbers<'a> {
+    /// Returns the bytes of all elements.
+    #[inline]
+    #[must_use]
+    pub fn bytes(self) -> &'a [u8] {
+        match self {
+            Self::Int8(all) => bytemuck::cast_slice(all),
+            Self::Int16(all) => bytemuck::cast_slice(all),
+            Self::Int32(all) => bytemuck::cast_slice(all),
+            Self::Int64(all) => bytemuck::cast_slice(all),
+            Self::UInt8(all) => all,
+            Self::UInt16(all) => bytemuck::cast_slice(all),
+            Self::UInt32(all) => bytemuck::cast_slice(all),
+            Self::UInt64(all) => bytemuck::cast_slice(all),
+            Self::Float32(all) => bytemuck::cast_slice(all),
+            Self::Float64(all) => bytemuck::cast_slice(all),
+        }
     }
 }
 

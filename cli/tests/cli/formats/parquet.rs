@@ -147,3 +147,24 @@ fn floats_of_16_bits_are_read_as_those_of_32() {
         [r#"{"id":1,"x":-1.5,"xs":[65504.0,0.099975586,"Infinity"]}"#, r#"{"id":2,"x":null,"xs":[]}"#];
     assert_eq!(export(&sandbox, &[]).lines().collect::<Vec<_>>(), expected);
 }
+
+#[test]
+fn new_lists_of_floats_keep_their_32_bits() {
+    let (file, schema) =
+        (sample("pyarrow-float16.parquet"), |it: &Sandbox| it.run("schema", &[]).succeeds().stdout);
+    let narrow = published(&file);
+    assert!(schema(&narrow).contains(":List(Float32)"), "{}", schema(&narrow));
+    assert_eq!(labels(&narrow), "float(32)", "the scalar column is a Float64 with a label");
+
+    let existing = Sandbox::new();
+    existing.publish("a.jsonl", r#"{"id":3,"x":0.5,"xs":[0.1234567890123]}"#, &NEW).succeeds();
+    let wide = exported(&existing, "wide.parquet");
+    publish(&existing, &file).succeeds();
+    let mixed = Sandbox::new();
+    RunResult::from(mixed.command("publish").args([&file, &wide]).args(NEW).run_to_end()).succeeds();
+    for sandbox in [&existing, &mixed] {
+        assert!(schema(sandbox).contains(":List(Float64)"), "{}", schema(sandbox));
+    }
+    assert!(export(&mixed, &[]).contains("[0.1234567890123]"));
+    publish(&narrow, &wide).fails(0, &["column xs[] of", "which its field of the type Float32 rounds"]);
+}

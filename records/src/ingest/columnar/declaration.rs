@@ -74,6 +74,10 @@ impl Declaration<'_> {
             }
             Kind::Integer { bits, .. } => (Type::Int64, Some(Logical::UInt(bits))),
             Kind::Float32 if self.is_frame => (Type::Float32, None),
+            // Lists of floats are mostly embeddings, whose size and speed matter more than a later widening.
+            Kind::Float32 if heading.field_type.is_none() && heading.path.ends_with("[]") => {
+                (Type::Float32, None)
+            }
             Kind::Float32 => (Type::Float64, Some(Logical::Float(32))),
             Kind::Float64 { .. } => (Type::Float64, None),
             Kind::Text => (Type::Text, heading.field_label.clone().filter(|label| *label == Logical::Utf8)),

@@ -68,6 +68,14 @@ pub(in crate::ingest) fn observe_tables(
                 source.name()
             ));
         }
+        let rounded =
+            table.headings.iter().flat_map(doubles_for_floats).filter(|path| !outlook.given.contains(path));
+        for path in rounded.filter(|path| !source.is_frame() && noted.insert((*path).to_owned())) {
+            (outlook.notice)(format!(
+                "column {path} of {} has floats of 64 bits, which its field of the type Float32 rounds; widen the field to Float64 to keep all digits",
+                source.name()
+            ));
+        }
         let is_read = |heading: &Heading| disputed.contains(&heading.name) || outlook.needs_values(heading);
         let read: Vec<_> = kept.iter().filter(|(_, heading)| is_read(heading)).map(|(at, _)| *at).collect();
         let (records, place) = (&mut shapes[file], Place { file: file as u32, line: 1 });
@@ -105,6 +113,14 @@ fn strings_for_data(heading: &Heading) -> Vec<&str> {
     match (&heading.kind, &heading.field_type) {
         (Kind::Text, Some(Type::Data)) => vec![&heading.path],
         _ => heading.children().iter().flat_map(strings_for_data).collect(),
+    }
+}
+
+/// Returns the paths of the lists in a column whose floats have more bits than their fields.
+fn doubles_for_floats(heading: &Heading) -> Vec<&str> {
+    match (&heading.kind, &heading.field_type) {
+        (Kind::Float64 { .. }, Some(Type::Float32)) if heading.path.ends_with("[]") => vec![&heading.path],
+        _ => heading.children().iter().flat_map(doubles_for_floats).collect(),
     }
 }
 
