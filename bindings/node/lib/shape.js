@@ -16,6 +16,7 @@ const { Table } = require("./table.js");
 function checkShape(table, { key, fields = {}, optional = {}, complete, check }, previous) {
   const listed = { ...optional, ...fields };
   for (const [name, expected] of Object.entries(listed)) {
+    Table.refuseOtherSpelling(table, name);
     const found = table.describe(name);
     if (found === undefined) {
       const isNeeded =

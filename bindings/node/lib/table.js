@@ -109,7 +109,7 @@ class Table {
         throw new HollowcastError("INVALID", `${this.name}.${name} is inside a list; read the field ${list.name}`);
       field = new Field(new FieldProjection(this.#held, this.#position, path, this.#records.store));
       this.#fields.set(name, field);
-      Table.nameFields(this, [String(name)]);
+      Table.nameFields(this, [nameInRecords(path)]);
     }
     return field;
   }
@@ -178,6 +178,18 @@ class Table {
   }
 
   /**
+   * Throws if a name is that of a field in the schema, but not in records, where it would read as undefined.
+   * @param {Table} table
+   * @param {string} name
+   */
+  static refuseOtherSpelling(table, name) {
+    const path = table.#held.schema.path(table.#struct, name);
+    if (path === undefined || nameInRecords(path) === name) return;
+    const advice = `its records spell it ${nameInRecords(path)}, so use that name`;
+    throw new HollowcastError("INVALID", `${table.name} has no field ${name}; ${advice}`);
+  }
+
+  /**
    * Returns the function that gives the key of a record, in the form that `get` takes.
    * @param {Table} table
    * @returns {(record: object) => unknown}
@@ -209,6 +221,7 @@ class Table {
     }
     const members = names.map((name) => {
       const [member, ...nested] = this.#path(name);
+      Table.refuseOtherSpelling(this, name);
       if (nested.length === 0) return member;
       throw new HollowcastError("INVALID", `${this.name}.${name} is no top-level field; select ${member.name}`);
     });
@@ -224,6 +237,11 @@ class Table {
     const known = schema.names(this.#struct).join(", ");
     throw new HollowcastError("INVALID", `${this.name} has no field ${name}; its fields are ${known}`);
   }
+}
+
+/** @param {Member[]} path */
+function nameInRecords(path) {
+  return path.map((member) => member.name).join(".");
 }
 
 /**

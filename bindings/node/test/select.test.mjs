@@ -70,3 +70,24 @@ test("records with more cells, values and text than a tape has room for", async 
   assert.deepEqual(new Set(rows), new Set(records));
   for (const { id, numbers } of records) assert.deepEqual(rows.field("numbers").get(id), numbers);
 });
+
+test("a name that passes a check is that of the records", async (t) => {
+  const dataset = await new Dataset(t).publish("Item", "id", [{ id: 1, is_blocked: true, size: { in_cm: 3 } }]);
+  const { state } = await dataset.open();
+  const refusal = { code: "INVALID", message: /no field isBlocked; its records spell it is_blocked/ };
+  assert.throws(() => state.table("Item").select("isBlocked"), refusal);
+  assert.throws(() => state.table({ name: "Item", fields: { isBlocked: "Bool" } }), refusal);
+  assert.throws(() => state.table({ name: "Item", optional: { "size.inCm": "Int64" } }), /spell it size.in_cm/);
+  assert.equal(state.table("Item").field("isBlocked").get(1), true);
+});
+
+test("lists of numbers with and without values that no cell holds", async (t) => {
+  const dataset = new Dataset(t);
+  const lines = ['{"id":1,"a":[0.5,-2],"b":[-3,4],"c":"x"}', '{"id":2,"a":[1,"NaN",3],"b":[],"c":"y"}'];
+  const struct = 'struct Item $H.key(["id"]) { id @0 :UInt8; a @1 :List(Float32); b @2 :List(Int16); c @3 :Text; }';
+  await dataset.declare(struct, { Item: lines });
+  assert.deepEqual((await dataset.open()).state.table("Item").getMany([1, 2]), [
+    { id: 1, a: [0.5, -2], b: [-3, 4], c: "x" },
+    { id: 2, a: [1, NaN, 3], b: [], c: "y" },
+  ]);
+});
