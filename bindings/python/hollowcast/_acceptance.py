@@ -8,7 +8,7 @@ from typing import Any
 from . import _native, _threads
 from ._arguments import Names, names
 from ._class_reader import check_required_class
-from ._classes import dotted_names
+from ._classes import MemberPath, member_paths
 from ._errors import InvalidError
 from ._state import State
 
@@ -33,10 +33,12 @@ class Acceptance:
     @property
     def required_fields(self) -> dict[str, list[str]]:
         """The dotted names in `require`, by type."""
-        required = {name: list(fields) for name, fields in self._required.items()}
-        for name, cls in self._classes:
-            required[name] += dotted_names(cls)
-        return required
+        return {name: list(fields) for name, fields in self._required.items()}
+
+    @property
+    def required_members(self) -> list[tuple[str, list[MemberPath]]]:
+        """The fields of the classes in `require`, each class after the name of its type."""
+        return [(name, member_paths(cls)) for name, cls in self._classes]
 
     @contextlib.contextmanager
     def starting(self) -> Iterator[_native.Candidates | None]:

@@ -2,11 +2,12 @@
 
 import functools
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from datetime import timedelta
 from typing import Any, NamedTuple
 
-from . import _native, _scalars
-from ._classes import CACHED_CLASSES, Hint, Member, Misfit, dotted_names, members_of
+from . import _arrays, _native, _scalars
+from ._classes import CACHED_CLASSES, Hint, Member, MemberPath, Misfit, member_paths, members_of
 from ._errors import InvalidError
 from ._log import logger
 from ._scalars import Convert, same
@@ -19,16 +20,39 @@ class ClassPlan(NamedTuple):
 
     Attributes:
         fields: The top-level fields whose values `make` takes.
-        dotted_names: All fields that the program reads.
+        member_paths: All fields that the program reads.
+        arrays: For each field, how to make an array of numpy instead of a list.
         constructor: The class, if it can take those values as they are. That is much faster than `make`.
         are_optional: For each field, whether `constructor` can also take its null.
     """
 
     fields: list[str]
-    dotted_names: list[str]
+    member_paths: list[MemberPath]
+    arrays: list[tuple[Any, Any] | None]
     make: Callable[..., object]
     constructor: type | None
     are_optional: list[bool]
+
+
+class _Step(NamedTuple):
+    """A stored field that a member reads."""
+
+    member: Member
+    name: str
+    stored: Stored
+    convert: Convert
+
+    @property
+    def needs_conversion(self) -> bool:
+        hint = self.member.hint
+        if hint.kind == "array":
+            return not (self.array_maker and _arrays.keeps_dtype(hint.type, self.stored))
+        return self.convert is not same
+
+    @property
+    def array_maker(self) -> tuple[Any, Any] | None:
+        is_array = self.member.hint.kind == "array" and _arrays.stored_dtype(self.stored) is not None
+        return _arrays.maker(self.stored) if is_array else None
 
 
 def selection_of_class(state: _native.State, type_name: str, cls: Any) -> _native.Selection:
@@ -51,7 +75,7 @@ def plan_of(cls: Any, type_name: str, schema: str) -> ClassPlan:
     reader = matcher.reader_of(cls, Schema(schema).types[type_name])
     for warning in matcher.warnings:
         logger.warning("%s", warning)
-    members = [member for member, _ in reader.steps]
+    steps = reader.steps
 
     def make(*values: object) -> object:
         try:
@@ -61,11 +85,15 @@ def plan_of(cls: Any, type_name: str, schema: str) -> ClassPlan:
 
     parameters = inspect.signature(cls).parameters.values()
     positional = [each.name for each in parameters if each.kind is each.POSITIONAL_OR_KEYWORD]
-    is_in_order = positional[: len(members)] == [member.argument for member in members]
-    constructor = cls if is_in_order and all(convert is same for _, convert in reader.steps) else None
-    are_optional = [member.hint.is_optional for member in members]
-    named = dotted_names(cls, matcher.stored_members())
-    return ClassPlan([member.name for member in members], named, make, constructor, are_optional)
+    is_in_order = positional[: len(steps)] == [step.member.argument for step in steps]
+    return ClassPlan(
+        fields=[step.name for step in steps],
+        member_paths=member_paths(cls, matcher.stored_members()),
+        arrays=[step.array_maker for step in steps],
+        make=make,
+        constructor=cls if is_in_order and not any(step.needs_conversion for step in steps) else None,
+        are_optional=[step.member.hint.is_optional for step in steps],
+    )
 
 
 def check_required_class(state: _native.State, type_name: str, cls: Any) -> None:
@@ -76,7 +104,8 @@ def check_required_class(state: _native.State, type_name: str, cls: Any) -> None
     # Constructors are code of the program, whose module may still be loading.
     matcher = _Matcher(makes_objects=False)
     reader = matcher.reader_of(cls, Schema(state.schema()).types[type_name])
-    endings = tuple(f".{member.name}" for member in matcher.stored_members() if _needs_value(member))
+    needy = filter(_needs_value, matcher.stored_members())
+    endings = tuple(f".{name}" for member in needy for name in member.names)
     if not any(name.endswith(endings) for name in unfilled):
         return
 
@@ -101,35 +130,59 @@ def check_required_class(state: _native.State, type_name: str, cls: Any) -> None
 class _ObjectReader:
     def __init__(self, cls: Any, construct: Callable[..., object]) -> None:
         self._class, self._construct = cls, construct
-        self.steps: list[tuple[Member, Convert]] = []
+        # A member with several stored names has a step for each of them, the preferred name first.
+        self.steps: list[_Step] = []
+        self.has_aliases = False
 
     def from_dict(self, record: dict[str, Any]) -> object:
-        return self.from_values(tuple(record.get(member.name) for member, _ in self.steps))
+        return self.from_values(tuple(record.get(step.name) for step in self.steps))
 
     def from_values(self, values: tuple[object, ...]) -> object:
         arguments = {}
-        for (member, convert), value in zip(self.steps, values):
+        for (member, _, _, convert), value in (
+            self._first_values(values) if self.has_aliases else zip(self.steps, values)
+        ):
             try:
                 if value is not None:
                     arguments[member.argument] = convert(value)
                 elif member.hint.is_optional or not member.has_default:
-                    arguments[member.argument] = _null(member.hint)
+                    arguments[member.argument] = _null(member.hint, convert)
             except Misfit:
                 raise
             except (TypeError, ValueError, ArithmeticError) as error:
                 raise Misfit(f"{self._class.__name__}.{member.attribute}: {error}") from error
         return self._construct(**arguments)
 
+    def _first_values(self, values: tuple[object, ...]) -> Iterable[tuple[_Step, object]]:
+        """Chooses for each member the first of its names that has a value, as after the rename of a column."""
+        chosen: dict[str, tuple[_Step, object]] = {}
+        for step, value in zip(self.steps, values):
+            earlier = chosen.get(step.member.attribute)
+            # A lost field that cannot be null has 0 in each record.
+            is_lost = isinstance(value, int | float) and not value and not step.stored.is_optional
+            if not earlier or earlier[1] is None and value is not None and not is_lost:
+                chosen[step.member.attribute] = step, value
+        return chosen.values()
+
 
 def _needs_value(member: Member) -> bool:
-    return not (member.has_default or member.hint.is_optional or member.hint.kind in ("list", "map"))
+    """Tells whether the null or the 0 of an unfilled field may be unreadable."""
+    hint = member.hint
+    takes_null = member.has_default or hint.is_optional or hint.kind in ("list", "map", "array")
+    return not takes_null or hint.kind == "enum" or bool(hint.literals)
 
 
-def _null(hint: Hint) -> object:
+def _null(hint: Hint, convert: Convert) -> object:
     if hint.is_optional:
         return None
     if hint.kind in ("list", "map"):
         return hint.type()
+    if hint.kind == "array":
+        return convert([])
+    if hint.kind == "validated":
+        if hint.type in (list, set, frozenset):
+            return hint.type()
+        raise ValueError("found null; add `| None` to its annotation")
     raise ValueError(f"found null; declare it as `{hint} | None`")
 
 
@@ -142,18 +195,22 @@ class _Matcher:
 
     def stored_members(self) -> list[Member]:
         """Returns the members of all matched classes that the schema has."""
-        return [member for reader in self._readers.values() for member, _ in reader.steps]
+        return [step.member for reader in self._readers.values() for step in reader.steps]
 
     def reader_of(self, cls: Any, struct: Struct) -> _ObjectReader:
         if known := self._readers.get((cls, struct)):
             return known
         construct = cls if self._makes_objects else lambda **_: object()
         reader = self._readers[cls, struct] = _ObjectReader(cls, construct)
-        for member in members_of(cls):
+        for member in members_of(cls, is_read=True):
             place = f"{cls.__name__}.{member.attribute}"
-            lack = f"{struct.name} has no field {member.name}, only {', '.join(struct.fields)}"
-            if stored := struct.fields.get(member.name):
-                reader.steps.append((member, self._value(member.hint, stored, place)))
+            lack = f"{struct.name} has no field {' or '.join(member.names)}, only {', '.join(struct.fields)}"
+            if found := [(name, struct.fields[name]) for name in member.names if name in struct.fields]:
+                (name, stored), *others = found
+                reader.steps.append(_Step(member, name, stored, self._value(member.hint, stored, place)))
+                for name, stored in others:
+                    reader.steps.append(_Step(member, name, stored, self._alias(member.hint, stored, place)))
+                    reader.has_aliases = True
             elif not member.has_default:
                 raise InvalidError(f"{lack}: rename {place}, or give it a default")
             elif not member.is_local:
@@ -169,14 +226,31 @@ class _Matcher:
             raise InvalidError(f"{place} is stored as {stored}, but the class expects {hint}: {advice}")
         return (lambda value: _scalars.literal(hint, convert(value))) if hint.literals else convert
 
+    def _alias(self, hint: Hint, stored: Stored, place: str) -> Convert:
+        """A further name that does not fit fails only the records that need it."""
+        known = dict(self._readers)
+        try:
+            return self._value(hint, stored, place)
+        except InvalidError as error:
+            self._readers, problem = known, str(error)
+
+        def refuse(_: object) -> object:
+            raise Misfit(problem)
+
+        return refuse
+
     def _nullable(self, hint: Hint, stored: Stored, place: str) -> Convert:
         convert = self._value(hint, stored, place)
-        return lambda value: _null(hint) if value is None else convert(value)
+        return lambda value: _null(hint, convert) if value is None else convert(value)
 
     def _conversion(self, hint: Hint, stored: Stored, place: str) -> Convert | None:
         match hint.kind:
             case "json":
                 return same
+            case "validated":
+                return _for_pydantic(hint, stored)
+            case "array":
+                return _arrays.reader(hint.type, stored)
             case "list" | "map" if _scalars.is_json_container(hint, stored):
                 return functools.partial(_scalars.checked, hint.type)
             case "class" if stored.struct and not stored.lists:
@@ -188,7 +262,7 @@ class _Matcher:
                 return self._map(hint, stored, place)
             case "enum":
                 return _enum(hint, stored)
-        return _scalars.reader(hint, stored)
+        return _scalars.reader(hint, stored) or _scalars.text_reader(hint, stored)
 
     def _map(self, hint: Hint, stored: Stored, place: str) -> Convert | None:
         key_hint, value_hint = hint.inner
@@ -211,6 +285,40 @@ class _Matcher:
         meant = _scalars.new_field(key_hint)
         key, parse = self._value(key_hint, meant, place), int if meant.is_integer else str
         return lambda entries: {key(parse(name)): value(each) for name, each in entries.items()}
+
+
+def _for_pydantic(hint: Hint, stored: Stored) -> Convert:
+    decode = _decoder(stored, {})
+    if hint.type in (tuple, set, frozenset):
+        return lambda value: _collection(hint.type, decode(value))
+    return decode
+
+
+def _collection(collection: Any, value: object) -> object:
+    try:
+        return collection(value) if isinstance(value, list) else value
+    except TypeError:
+        # The elements have no hash before pydantic has validated them.
+        return value
+
+
+def _decoder(stored: Stored, known: dict[Struct, dict[str, Convert]]) -> Convert:
+    """Converts what pydantic would misread: it takes any count for seconds, and base64 for the bytes themselves."""
+    if stored.entry and stored.label == "map":
+        value = _decoder(stored.entry["value"], known)
+        return lambda entries: entries and {key: value(each) for key, each in entries.items()}
+    if stored.lists:
+        element = _decoder(stored.element, known)
+        return same if element is same else lambda values: values and [element(each) for each in values]
+    if struct := stored.struct:
+        if struct not in known:
+            known[struct] = {}
+            known[struct].update({name: _decoder(each, known) for name, each in struct.fields.items()})
+        fields = known[struct]
+        return lambda record: record and {name: fields[name](each) for name, each in record.items()}
+    meant = {"duration": Hint("duration", timedelta), "bytes": Hint("bytes", bytes)}.get(stored.logical)
+    read = meant and _scalars.reader(meant, stored)
+    return (lambda value: None if value is None else read(value)) if read else same
 
 
 def _enum(hint: Hint, stored: Stored) -> Convert | None:

@@ -12,12 +12,16 @@ from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, Flag
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
-from typing import Any
+from typing import Any, TypeAlias
 from uuid import UUID
 
+from . import _arrays
 from ._errors import InvalidError
 
 CACHED_CLASSES = 256
+
+# The way from a record to a field of a class. Each step has the names that its field reads.
+MemberPath: TypeAlias = list[tuple[str, ...]]
 
 _SCALARS: dict[object, str] = {
     bool: "bool",
@@ -62,8 +66,9 @@ class Hint:
     """A type annotation.
 
     Attributes:
-        kind: `"class"`, `"list"` (also for sets and tuples), `"map"`, `"enum"`, or the kind of a scalar.
-        type: The class of the values, or a union of classes.
+        kind: `"class"`, `"list"` (also for sets and tuples), `"map"`, `"enum"`, or the kind of a scalar. Only
+            readers have `"array"`, and `"validated"` for a type that is left to pydantic.
+        type: The class of the values, or a union of classes. For an array, it is the class of the elements or `None`.
         inner: The elements of a list, the keys and values of a map, or the stored form of an enum.
     """
 
@@ -74,15 +79,25 @@ class Hint:
     literals: tuple[object, ...] = ()
 
     def __str__(self) -> str:
-        return str(getattr(self.type, "__name__", self.type))
+        name = str(getattr(self.type, "__name__", self.type))
+        if self.kind == "array":
+            return f"NDArray[{name}]" if self.type else "ndarray"
+        return name
 
 
 @dataclass(frozen=True)
 class Member:
-    """A field of a class. `name` is its name in the dataset, and `argument` that in the constructor."""
+    """A field of a class.
+
+    Attributes:
+        name: The name under which it is published.
+        names: All names that it reads in a dataset, the preferred name first.
+        argument: Its name in the constructor.
+    """
 
     attribute: str
     name: str
+    names: tuple[str, ...]
     argument: str
     hint: Hint
     has_default: bool
@@ -108,30 +123,33 @@ def _is_model(cls: Any) -> bool:
 
 
 @functools.lru_cache(CACHED_CLASSES)
-def members_of(cls: Any) -> tuple[Member, ...]:
-    """Returns the fields that the constructor takes. Raises `InvalidError` for one that cannot be stored."""
+def members_of(cls: Any, is_read: bool = False) -> tuple[Member, ...]:
+    """Returns the fields that the constructor takes. Raises `InvalidError` for one that cannot be stored.
+
+    A class that `is_read` may also have fields that could not be published.
+    """
     if not is_record_class(cls):
         raise InvalidError(f"expected a dataclass or a model of pydantic 2, found {cls!r}")
     try:
         is_pydantic = _is_model(cls) or hasattr(cls, "__pydantic_fields__")
-        return tuple(_pydantic_members(cls) if is_pydantic else _dataclass_members(cls))
+        return tuple(_pydantic_members(cls, is_read) if is_pydantic else _dataclass_members(cls, is_read))
     except NameError as error:
         advice = "define or import that name at the top level of the module"
         raise InvalidError(f"cannot resolve the annotations of {cls.__name__}: {error}; {advice}") from None
 
 
-def _dataclass_members(cls: Any) -> abc.Iterator[Member]:
+def _dataclass_members(cls: Any, is_read: bool) -> abc.Iterator[Member]:
     stored = {field.name for field in dataclasses.fields(cls)}
     for name, parameter in inspect.signature(cls).parameters.items():
         if name in cls.__dataclass_fields__ and name not in stored and parameter.default is parameter.empty:
             raise InvalidError(f"{cls.__name__}.{name} is an InitVar, which is not stored: give it a default")
     for field in dataclasses.fields(cls):
         if field.init:
-            hint = _hint_of_field(_annotation_of(cls, field), f"{cls.__name__}.{field.name}")
+            hint = _Hints(f"{cls.__name__}.{field.name}", is_read).of_field(_annotation_of(cls, field))
             has_default = any(
                 each is not dataclasses.MISSING for each in (field.default, field.default_factory)
             )
-            yield Member(field.name, field.name, field.name, hint, has_default)
+            yield Member(field.name, field.name, (field.name,), field.name, hint, has_default)
 
 
 def _annotation_of(cls: Any, field: dataclasses.Field[Any]) -> Any:
@@ -144,7 +162,7 @@ def _annotation_of(cls: Any, field: dataclasses.Field[Any]) -> Any:
     return typing.get_type_hints(holder, localns=names)[field.name]
 
 
-def _pydantic_members(cls: Any) -> abc.Iterator[Member]:
+def _pydantic_members(cls: Any, is_read: bool) -> abc.Iterator[Member]:
     if _is_model(cls):
         cls.model_rebuild()
         fields, settings = cls.model_fields, cls.model_config
@@ -152,14 +170,32 @@ def _pydantic_members(cls: Any) -> abc.Iterator[Member]:
         sys.modules["pydantic.dataclasses"].rebuild_dataclass(cls)
         fields, settings = cls.__pydantic_fields__, getattr(cls, "__pydantic_config__", {})
     for attribute, field in fields.items():
-        place, name = f"{cls.__name__}.{attribute}", field.validation_alias or field.alias or attribute
-        if not isinstance(name, str):
-            raise InvalidError(f"{place} has the alias {name!r}: give it one plain name")
-        argument = name if settings.get("validate_by_alias", True) else attribute
+        place = f"{cls.__name__}.{attribute}"
+        aliases = _aliases(field.validation_alias or field.alias or attribute, place, is_read)
+        if not settings.get("validate_by_alias", True):
+            # Its objects are still published under the alias, and must be read back.
+            names = [attribute, *aliases]
+        elif settings.get("validate_by_name") or settings.get("populate_by_name"):
+            names = [*aliases, attribute]
+        else:
+            names = aliases
         if _is_model(cls) or cls.__dataclass_fields__[attribute].init:
             _refuse_decoders(field.metadata, place)
-            hint = _hint_of_field(field.annotation, place)
-            yield Member(attribute, name, argument, hint, not field.is_required(), not field.exclude)
+            hint = _Hints(place, is_read, is_validated=is_read).of_field(field.annotation)
+            read = tuple(dict.fromkeys(names))
+            yield Member(
+                attribute, aliases[0], read, read[0], hint, not field.is_required(), not field.exclude
+            )
+
+
+def _aliases(alias: Any, place: str, is_read: bool) -> list[str]:
+    """Returns the names in an alias of pydantic. Only a reader can have several, as in `AliasChoices`."""
+    if isinstance(alias, str):
+        return [alias]
+    paths = [getattr(choice, "path", [choice]) for choice in getattr(alias, "choices", [alias])]
+    if not is_read or any(len(path) > 1 for path in paths):
+        raise InvalidError(f"{place} has the alias {alias!r}: give it one plain name")
+    return [name for (name,) in paths]
 
 
 def _refuse_decoders(metadata: abc.Iterable[object], place: str) -> None:
@@ -173,46 +209,98 @@ def _refuse_decoders(metadata: abc.Iterable[object], place: str) -> None:
                 )
 
 
-def _hint_of_field(annotation: Any, place: str) -> Hint:
-    try:
-        return _hint_of(annotation, place)
-    except RecursionError:
-        raise InvalidError(f"{place} has a type alias that contains itself: use a class or `Any`") from None
+@dataclass(frozen=True)
+class _Hints:
+    """Translates the annotation of the field at `place`.
 
+    Attributes:
+        is_read: Whether no object is published.
+        is_validated: Whether pydantic gets the values of all types that we cannot convert.
+    """
 
-def _hint_of(annotation: Any, place: str) -> Hint:
-    annotation = _unwrapped(annotation, place)
-    origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
-    if origin in (typing.Union, types.UnionType):
-        hints = [_hint_of(each, place) for each in arguments if each is not types.NoneType]
-        if len(hints) == 1:
-            return dataclasses.replace(hints[0], is_optional=True)
-        if {hint.kind for hint in hints} in ({"ip"}, {"network"}):
-            return Hint(hints[0].kind, hints[0].type | hints[1].type, is_optional=types.NoneType in arguments)
-    elif origin is typing.Literal:
-        if len(classes := {type(each) for each in arguments if each is not None}) == 1:
-            hint = _hint_of(classes.pop(), place)
-            return dataclasses.replace(hint, literals=arguments, is_optional=None in arguments)
-    elif origin in _SCALARS:
-        return Hint(_SCALARS[origin], origin, is_optional=origin is object)
-    elif origin in _COLLECTIONS and (origin is not tuple or arguments[1:] == (...,)):
-        return _list_hint(_COLLECTIONS[origin], _hint_of(arguments[0] if arguments else Any, place), place)
-    elif origin in (dict, abc.Mapping):
-        key, value = (_hint_of(each, place) for each in arguments or (str, Any))
-        if key.kind in ("str", "int", "enum", "uuid", "date") and not key.is_optional:
-            return Hint("map", dict, (key, value))
-    elif is_record_class(annotation):
-        return Hint("class", annotation)
-    elif isinstance(origin, type) and issubclass(origin, Enum):
-        return Hint("enum", origin, (_hint_of(int if issubclass(origin, int | Flag) else str, place),))
-    advice = "choose one of the Python types in docs/reference/libraries.md"
-    raise InvalidError(f"{place} has the type {annotation!r}, which cannot be stored: {advice}")
+    place: str
+    is_read: bool
+    is_validated: bool = False
 
+    def of_field(self, annotation: Any) -> Hint:
+        try:
+            return self._of(annotation)
+        except RecursionError:
+            if self.is_validated:
+                return self._validated(annotation)
+            advice = "use a class or `Any`"
+            raise InvalidError(f"{self.place} has a type alias that contains itself: {advice}") from None
 
-def _list_hint(collection: type, element: Hint, place: str) -> Hint:
-    if collection in (set, frozenset) and element.type.__hash__ is None:
-        raise InvalidError(f"{place} is a set of {element}, which has no hash: use a list or a frozen class")
-    return Hint("list", collection, (element,))
+    def _of(self, annotation: Any) -> Hint:
+        annotation = _unwrapped(annotation, self.place)
+        if hint := self._converted(annotation):
+            return hint
+        if self.is_validated:
+            return self._validated(annotation)
+        advice = "choose one of the Python types in docs/reference/libraries.md"
+        raise InvalidError(f"{self.place} has the type {annotation!r}, which cannot be stored: {advice}")
+
+    def _converted(self, annotation: Any) -> Hint | None:
+        origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
+        if origin in (typing.Union, types.UnionType):
+            hints = [self._of(each) for each in arguments if each is not types.NoneType]
+            if len(hints) == 1:
+                return dataclasses.replace(hints[0], is_optional=True)
+            if {hint.kind for hint in hints} in ({"ip"}, {"network"}):
+                return Hint(
+                    hints[0].kind, hints[0].type | hints[1].type, is_optional=types.NoneType in arguments
+                )
+        elif origin is typing.Literal:
+            if len(classes := {type(each) for each in arguments if each is not None}) == 1:
+                hint = self._of(classes.pop())
+                return dataclasses.replace(hint, literals=arguments, is_optional=None in arguments)
+        elif origin in _SCALARS:
+            return Hint(_SCALARS[origin], origin, is_optional=origin is object)
+        elif origin in _COLLECTIONS and (origin is not tuple or arguments[1:] == (...,)):
+            return self._list(_COLLECTIONS[origin], self._of(arguments[0] if arguments else Any))
+        elif origin in (dict, abc.Mapping):
+            key, value = (self._of(each) for each in arguments or (str, Any))
+            if key.kind in ("str", "int", "enum", "uuid", "date") and not key.is_optional:
+                return Hint("map", dict, (key, value))
+        elif is_record_class(annotation):
+            return Hint("class", annotation)
+        elif isinstance(origin, type) and issubclass(origin, Enum):
+            return Hint("enum", origin, (self._of(int if issubclass(origin, int | Flag) else str),))
+        elif self.is_read and _arrays.is_array(annotation):
+            return Hint("array", _arrays.element_type(annotation))
+        return None
+
+    def _list(self, collection: type, element: Hint) -> Hint | None:
+        if collection in (set, frozenset):
+            if element.kind == "validated":
+                # Only the validated elements may have a hash.
+                return None
+            if element.kind == "array" or element.type.__hash__ is None:
+                advice = "use a list or a frozen class"
+                raise InvalidError(f"{self.place} is a set of {element}, which has no hash: {advice}")
+        return Hint("list", collection, (element,))
+
+    def _validated(self, annotation: Any) -> Hint:
+        self._refuse_decoders_within(annotation)
+        origin = typing.get_origin(annotation) or annotation
+        # A strict model takes no list in the place of another collection.
+        collection = _COLLECTIONS.get(origin, object)
+        return Hint("validated", collection, is_optional=self._takes_none(annotation))
+
+    def _refuse_decoders_within(self, annotation: Any) -> None:
+        annotation = _unwrapped(annotation, self.place) if typing.get_origin(annotation) else annotation
+        _refuse_decoders([annotation], self.place)
+        for argument in typing.get_args(annotation):
+            self._refuse_decoders_within(argument)
+
+    def _takes_none(self, annotation: Any) -> bool:
+        annotation = _unwrapped(annotation, self.place)
+        if typing.get_origin(annotation) in (typing.Union, types.UnionType, typing.Literal):
+            return any(self._takes_none(each) for each in typing.get_args(annotation))
+        is_json = getattr(annotation, "__name__", "") == "JsonValue"
+        return (
+            is_json or isinstance(annotation, typing.TypeVar) or annotation in (None, types.NoneType, object)
+        )
 
 
 def _unwrapped(annotation: Any, place: str) -> Any:
@@ -224,25 +312,27 @@ def _unwrapped(annotation: Any, place: str) -> Any:
     if isinstance(annotation, typing.NewType):
         return _unwrapped(annotation.__supertype__, place)
     if getattr(annotation, "__module__", "").startswith("pydantic."):
-        return _PYDANTIC_TYPES.get(annotation.__name__, annotation)
+        return _PYDANTIC_TYPES.get(getattr(annotation, "__name__", ""), annotation)
     if type(annotation).__name__ == "TypeAliasType":
         return _unwrapped(annotation.__value__, place)
     return object if annotation is Any else annotation
 
 
-def dotted_names(cls: Any, stored: abc.Container[Member] = (), outer: tuple[type, ...] = ()) -> list[str]:
+def member_paths(
+    cls: Any, stored: abc.Container[Member] = (), outer: tuple[type, ...] = ()
+) -> list[MemberPath]:
     """Returns the fields that a class reads. A map, or a class within itself, counts as a whole.
 
     A local field counts only if it is known to be `stored`.
     """
-    names = []
-    for member in members_of(cls):
+    paths: list[MemberPath] = []
+    for member in members_of(cls, is_read=True):
         if member.is_local and member not in stored:
             continue
         hint, is_in_map = member.hint, False
         while hint.kind in ("list", "map"):
             hint, is_in_map = hint.inner[-1], is_in_map or hint.kind == "map"
         is_nested = hint.kind == "class" and hint.type not in (*outer, cls)
-        inner = dotted_names(hint.type, stored, (*outer, cls)) if is_nested else []
-        names += [f"{member.name}.{name}" for name in inner] if inner and not is_in_map else [member.name]
-    return names
+        inner = member_paths(hint.type, stored, (*outer, cls)) if is_nested else []
+        paths += [[member.names, *path] for path in inner] if inner and not is_in_map else [[member.names]]
+    return paths

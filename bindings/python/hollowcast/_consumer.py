@@ -66,7 +66,8 @@ def open(
         require: Refuses versions that lack one of these types or fields, or in which a field has another type:
             `{"Item": {"price": "Float64", "added": "date"}}`, or `{"Item": ["price"]}` for fields of any type.
             A dataclass or a pydantic model stands for its fields: `Item`, `[Item, Shop]` or `{"Item": Price}`.
-            A field that the producer no longer writes is not refused, but logged and shown in `Consumer.status`.
+            A field that the producer no longer writes is logged and shown in `Consumer.status`. It is refused only
+            if a class could then read no record.
         accept: A test that each version must pass before the program sees it. It gets the old `State` and the new
             one, and refuses by raising or by returning `False`. There is no old state at the start and on the way
             to an older version. It runs in another thread, and must not use this consumer.
@@ -122,6 +123,7 @@ def open(
         "indexes": [definition_of(index) for index in indexes],
         "acceptance": acceptance,
         "required_fields": acceptance.required_fields,
+        "required_members": acceptance.required_members,
         "packed": packed,
         "name": name,
         "ring": ring,

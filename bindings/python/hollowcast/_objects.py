@@ -7,7 +7,7 @@ from typing import Any
 
 from . import _native
 from ._class_writer import ClassWriter, word
-from ._classes import Hint, is_record_class, members_of
+from ._classes import is_record_class, members_of
 from ._errors import InvalidError
 from ._scalars import Convert
 from ._stored import Schema
@@ -26,8 +26,7 @@ class Objects:
         if not self._has_objects():
             return
         _refuse_options_for_frames(options)
-        schema, self._omitted = _native.newest_schema(place, options["accept_break"])
-        self._schema = Schema(schema)
+        self._schema = Schema(_native.newest_schema(place, options["accept_break"]))
         self._writer = ClassWriter(self._schema, options["widen"], options["accept_break"])
         self._keys: dict[str | None, list[str]] = dict(options["keys"])
         self.frames = [self._declare(name, rows) for name, rows in self.frames]
@@ -72,12 +71,6 @@ class Objects:
             raise InvalidError(
                 f"{name} needs a key: pass `key`, or no_key=True if records are never looked up"
             )
-        for column in sorted(self._omitted.get(name, ())):
-            if _may_publish(Hint("class", cls), f".{column}"):
-                raise InvalidError(
-                    f"the dataset omits the column {column} of {name}, which the class {cls.__name__} can hold: "
-                    f"remove it there, or end the omission by publishing dicts with include={column!r}"
-                )
         members = members_of(cls)
         stored_names = {each.attribute: each.name for each in members} | {
             each.name: each.name for each in members
@@ -86,21 +79,6 @@ class Objects:
             " ".join(["table", name, name, *(word(stored_names.get(each, each)) for each in key)])
         )
         return name, _records(name, rows, self._writer.add_type(name, cls, stored))
-
-
-def _may_publish(hint: Hint, path: str) -> bool:
-    """Tells whether values of this type can have something at a path such as `.offers[].cost`."""
-    if not path:
-        return True
-    if hint.kind == "class":
-        members = {f".{each.name}": each.hint for each in members_of(hint.type) if each.is_published}
-        return any(
-            path.startswith(step) and _may_publish(inner, path.removeprefix(step))
-            for step, inner in members.items()
-        )
-    if hint.kind == "list":
-        return path.startswith("[]") and _may_publish(hint.inner[0], path.removeprefix("[]"))
-    return hint.kind in ("map", "json") and path.startswith((".", "["))
 
 
 def _peek(rows: Any) -> tuple[list[Any], Any]:

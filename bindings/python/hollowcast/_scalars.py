@@ -2,6 +2,7 @@
 
 import base64
 import functools
+import ipaddress
 import json
 import math
 import re
@@ -84,6 +85,37 @@ def reader(hint: Hint, stored: Stored) -> Convert | None:
         case "ip" | "network":
             return functools.partial(checked, hint.type)
     return None
+
+
+def text_reader(hint: Hint, stored: Stored) -> Convert | None:
+    """Returns the conversion of plain text, which the versions from before a column got its logical type have."""
+    if str(stored) != "Text":
+        return None
+    match hint.kind:
+        case "date" | "time" | "uuid":
+            return reader(hint, Stored("Text", hint.kind))
+        case "timestamp":
+            return _read_plain_timestamp
+        case "decimal":
+            return _read_plain_decimal
+        case "ip":
+            return lambda text: checked(hint.type, ipaddress.ip_address(text))
+        case "network":
+            return lambda text: checked(hint.type, ipaddress.ip_network(text))
+    return None
+
+
+def _read_plain_timestamp(text: str) -> datetime:
+    """A time with an offset is returned in UTC, as from a field with the logical type."""
+    value = _read_timestamp(None, text)
+    return value.astimezone(timezone.utc) if value.tzinfo else value
+
+
+def _read_plain_decimal(text: str) -> Decimal:
+    try:
+        return Decimal(text)
+    except ArithmeticError:
+        raise ValueError(f"expected a decimal, found {text!r}") from None
 
 
 def _read_timestamp(zone: timezone | None, text: str) -> datetime:

@@ -19,6 +19,7 @@ class Stored:
         scalar: Such as `Int64`, `Text`, `Enum` or `Struct`.
         label: The logical type, such as `duration(ms)`.
         collection: `set` or `map=KEY`, for the outermost list.
+        is_optional: Whether even a number or a bool can be null.
     """
 
     scalar: str
@@ -26,6 +27,7 @@ class Stored:
     lists: int = 0
     struct: Struct | None = None
     collection: str = ""
+    is_optional: bool = False
 
     def __str__(self) -> str:
         return f"{'List(' * self.lists}{self.scalar}{')' * self.lists} {self.label}".strip()

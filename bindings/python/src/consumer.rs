@@ -39,6 +39,7 @@ struct Options {
     partial_types: Vec<String>,
     indexes: Vec<Definition>,
     required_fields: BTreeMap<String, Vec<String>>,
+    required_members: Vec<(String, crate::classes::MemberPaths)>,
     name: String,
     ring: Option<String>,
     wait: f64,
@@ -124,9 +125,11 @@ impl Consumer {
         let (dataset, last_refresh) = (py.detach(|| location.dataset())?, Arc::<LastRefresh>::default());
         let meter = Meter::new(options.metrics_name.as_deref());
         let required = std::mem::take(&mut options.required_fields).into_iter();
+        let members = std::mem::take(&mut options.required_members).into_iter();
         let builder =
             hollowcast::Consumer::builder(&dataset).settings(options.settings(&location)?).unpacks_lookups();
         let builder = required.fold(builder, |builder, (name, fields)| builder.name_fields(&name, fields));
+        let builder = members.fold(builder, |builder, (name, paths)| builder.name_members(&name, paths));
         let builder = builder.listener(meter.clone()).listener(last_refresh.clone());
         let builder = candidates.into_iter().fold(builder, |builder, candidates| candidates.connect(builder));
         let bus = wait(py, async { location.bus() })??;

@@ -1,10 +1,8 @@
 //! Describes a schema as JSON, so that Python can match classes with it.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use hollowcast::loader::{Chain, VersionLoader};
-use hollowcast::producer::Remembered;
 use hollowcast::schema::{Collection, Field, Schema, StructDefinition, Type, TypeFilter, TypeIndex};
 use hollowcast::{ErrorKind, Version};
 use pyo3::prelude::*;
@@ -50,37 +48,28 @@ fn describe_field(schema: &Schema, parent: &StructDefinition, field: &Field) -> 
         "lists": lists,
         "struct": structure.map(|index| index.0),
         "collection": collection,
+        "is_optional": field.value_type().is_none() || field.discriminant.is_some(),
     });
     json!([field.shown_name(), stored])
 }
 
 /// Describes the schema that the next version continues, which is empty for a new dataset. Loads no records.
-///
-/// Also returns the omitted columns of each type.
 #[pyfunction]
-pub(crate) fn newest_schema(
-    py: Python<'_>,
-    location: Location,
-    accept_break: bool,
-) -> Result<(String, BTreeMap<String, BTreeSet<String>>)> {
+pub(crate) fn newest_schema(py: Python<'_>, location: Location, accept_break: bool) -> Result<String> {
     note_directory(py, location.state_directory());
     run(py, Duration::ZERO, async |_| {
         let (dataset, empty) = (location.dataset()?, describe(&Schema::default()));
         let chain = match Chain::open(&dataset).await {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok((empty, BTreeMap::new())),
-            Ok(chain) if chain.entry().latest_version() == Version::NONE => {
-                return Ok((empty, BTreeMap::new()));
-            }
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(empty),
+            Ok(chain) if chain.entry().latest_version() == Version::NONE => return Ok(empty),
             chain => chain?,
         };
         let segments = location.memory().open_for(&dataset, dataset.store().state_options()?)?;
         let loader = VersionLoader::new(&dataset, segments).with_types(TypeFilter::only(None::<&str>));
         let newest = match loader.load(&chain, None, None).await {
-            Err(error) if accept_break && error.is_loss() => return Ok((empty, BTreeMap::new())),
+            Err(error) if accept_break && error.is_loss() => return Ok(empty),
             newest => newest?,
         };
-        let manifest = chain.manifest(&newest.reference).await?;
-        let remembered = Box::pin(Remembered::read(&dataset, &manifest)).await;
-        Ok((describe(newest.state.schema()), remembered.omissions.columns.0))
+        Ok(describe(newest.state.schema()))
     })
 }

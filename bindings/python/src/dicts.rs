@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type};
 use hollowcast::tools::conversion::{
-    Allowance, ConversionPlan, FieldPlan, PlannedList, PlannedStruct, PlannedText, PlannedValue,
+    Allowance, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct, PlannedText, PlannedValue,
     PointerDefaults,
 };
 use hollowcast::wire::StructReader;
@@ -12,6 +12,7 @@ use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyList, PyString};
 use pyo3::{IntoPyObjectExt, intern};
 
+use crate::classes::ArrayMaker;
 use crate::error::Result;
 use crate::string_cache::StringCache;
 use crate::{addresses, key};
@@ -38,6 +39,15 @@ struct Member {
     name: Py<PyString>,
     field: FieldPlan,
     label: Option<Logical>,
+    /// Set if a class takes this list of numbers as an array.
+    array: Option<ArrayMaker>,
+}
+
+impl DictLayout {
+    /// Lets [`Dicts::values`] make arrays for some members.
+    pub(crate) fn set_arrays(&mut self, arrays: Vec<Option<ArrayMaker>>) {
+        self.members.iter_mut().zip(arrays).for_each(|(member, array)| member.array = array);
+    }
 }
 
 impl Dicts {
@@ -67,6 +77,7 @@ impl Dicts {
             name: PyString::intern(py, parent.fields[at].shown_name()).unbind(),
             field: self.plan.fields(structure)[at].clone(),
             label: self.schema.logical(parent, &parent.fields[at]).cloned(),
+            array: None,
         };
         let members: Vec<_> = positions.map(member).collect();
         if members.iter().any(|member| member.field.is_in_union()) {
@@ -109,7 +120,14 @@ impl Dicts {
             } else {
                 PlannedValue::Null
             };
-            values.push(converter.object(value, member.label.as_ref())?);
+            if let Some(array) = &member.array
+                && let PlannedValue::List(list) = value
+                && let Some(numbers) = list.numbers()
+            {
+                values.push(array.make(py, numbers)?);
+            } else {
+                values.push(converter.object(value, member.label.as_ref())?);
+            }
         }
         Ok(values)
     }
@@ -200,6 +218,9 @@ impl<'py> Converter<'py, '_> {
     }
 
     fn list(&mut self, elements: PlannedList<'_>, label: Option<&Logical>) -> Result<Bound<'py, PyList>> {
+        if let Some(numbers) = elements.numbers() {
+            return Ok(list_of_numbers(self.py, numbers)?);
+        }
         let locks_strings = elements.has_structs() && self.locked_strings.is_none();
         if locks_strings {
             // A finalizer or another thread can read in the middle of a conversion. Waiting would deadlock.
@@ -227,6 +248,21 @@ impl<'py> Converter<'py, '_> {
             map.set_item(entry.get_item(intern!(py, "key"))?, entry.get_item(intern!(py, "value"))?)?;
         }
         Ok(map)
+    }
+}
+
+fn list_of_numbers<'py>(py: Python<'py>, numbers: Numbers<'_>) -> PyResult<Bound<'py, PyList>> {
+    match numbers {
+        Numbers::Int8(all) => PyList::new(py, all),
+        Numbers::Int16(all) => PyList::new(py, all),
+        Numbers::Int32(all) => PyList::new(py, all),
+        Numbers::Int64(all) => PyList::new(py, all),
+        Numbers::UInt8(all) => PyList::new(py, all),
+        Numbers::UInt16(all) => PyList::new(py, all),
+        Numbers::UInt32(all) => PyList::new(py, all),
+        Numbers::UInt64(all) => PyList::new(py, all),
+        Numbers::Float32(all) => PyList::new(py, all),
+        Numbers::Float64(all) => PyList::new(py, all),
     }
 }
 

@@ -65,15 +65,19 @@ impl Selection {
         }
         let compile = |fields: &[String]| CompiledSelection::new(py, dicts, state.schema(), table, fields);
         let compiled = Arc::new(match &self.choice {
-            Choice::Names(fields) => compile(fields)?,
+            Choice::Names(fields) => {
+                let compiled = compile(fields)?;
+                state.name_fields(table.name(), fields.clone());
+                compiled
+            }
             Choice::Class(plan) => {
-                let class: ClassPlan = plan.bind(py).call1((describe(state.schema()),))?.extract()?;
-                let compiled = compile(&class.fields)?;
+                let mut class: ClassPlan = plan.bind(py).call1((describe(state.schema()),))?.extract()?;
+                let mut compiled = compile(&class.fields)?;
+                compiled.layout.set_arrays(std::mem::take(&mut class.arrays));
+                state.name_members(table.name(), std::mem::take(&mut class.member_paths));
                 CompiledSelection { class: Some(class), ..compiled }
             }
         });
-        let named = compiled.class.as_ref().map_or(&compiled.fields, |class| &class.dotted_names);
-        state.name_fields(table.name(), named.clone());
         // It is dropped after the lock, because it owns objects of Python.
         let _replaced = self.locked().replace(Arc::clone(&compiled));
         Ok(compiled)

@@ -1,8 +1,9 @@
 """The class of a producer changes, or its versions are rolled back."""
 
 from dataclasses import make_dataclass
-from datetime import date, datetime, timedelta
+from datetime import date, datetime, time, timedelta
 from decimal import Decimal
+from uuid import UUID
 
 import pytest
 
@@ -108,3 +109,31 @@ def test_timestamps_with_and_without_a_zone_do_not_mix():
     cls = item_with(("at", datetime))
     with pytest.raises(InvalidError, match="Item:2: Item.at: .* has no time zone, unlike the values before"):
         publish(cls(1, AWARE), cls(2, NAIVE))
+
+
+def test_a_class_follows_a_rollback_to_before_its_columns_were_typed():
+    texts = {
+        "day": "2026-03-04",
+        "at": "2026-03-04 06:00:00.5+01:00",
+        "opens": "06:00:00",
+        "token": str(UUID(int=7)),
+    }
+    labels = {"day": "date", "at": "timestamp", "opens": "time", "token": "uuid"}
+    hollowcast.publish("items", [{"id": 1, "price": 19, **texts}], type="Item", key="id")
+    hollowcast.publish("items", [{"id": 1, "price": 666, **texts}], columns=labels)
+    cls = item_with(("price", int), ("day", date), ("at", datetime), ("opens", time), ("token", UUID))
+    typed = (DAY, AWARE + timedelta(milliseconds=500), time(6), UUID(int=7))
+    items = hollowcast.open("items", require=cls)
+    assert items[cls][1] == cls(1, 666, *typed)
+    hollowcast.rollback("items", 1)
+    items.refresh()
+    assert items[cls][1] == cls(1, 19, *typed)
+    assert items[cls][1].at.utcoffset() == timedelta(0)
+
+
+def test_plain_text_is_checked_when_it_is_read_and_typed_when_it_is_published(command):
+    hollowcast.publish("items", [{"id": 1, "day": "04.03.2026"}], type="Item", key="id")
+    with pytest.raises(InvalidError, match="Item.day: .*04.03.2026"):
+        hollowcast.open("items", require=Dated)[Dated][1]
+    publish(Dated(1, DAY))
+    assert 'logical("date")' in command("schema", "./items")

@@ -152,7 +152,7 @@ def test_a_misfit_is_refused_by_name_at_the_start(publish_json):
     for annotations, reason in [
         ({"wait": int}, r"Item.wait is stored as Int64 duration\(ms\), but the class expects int"),
         ({"count": timedelta}, "Item.count is stored as Int64, but the class expects timedelta"),
-        ({"day": date}, "Item.day is stored as Text"),
+        ({"day": timedelta}, "Item.day is stored as Text"),
         ({"size": make_dataclass("Size", [("cm", int)])}, "Size.cm is stored as Float64"),
         ({"cost": int}, "Item has no field cost"),
         ({"count": int | str}, r"Item.count has the type int \| str"),
@@ -255,13 +255,13 @@ def test_objects_are_upserted_beside_deletes_and_other_types():
 def test_a_class_cannot_publish_an_omitted_column(publish_json):
     publish_json({"cost": 3, "offers": [{"id": 1, "cost": 2}]}, "--omit=cost", "--omit=offers[].cost")
     private, public = dataclass_of(id=int, cost=int), dataclass_of(id=int, co=int)
-    for item, column in [
-        (private(1, 3), "cost"),
-        (dataclass_of(id=int, offers=list[private])(1, []), r"offers\[\].cost"),
-        (dataclass_of(id=int, offers=Any)(1, []), r"offers\[\].cost"),
+    for item, column, options in [
+        (private(1, 3), "cost", {}),
+        (dataclass_of(id=int, offers=list[private])(1, []), r"offers\[\].cost", {}),
+        (dataclass_of(id=int, offers=Any)(1, [{"cost": 2}]), r"offers\[\].cost", {"accept_break": True}),
     ]:
         with pytest.raises(InvalidError, match=f"omits the column {column} of Item"):
-            hollowcast.publish("items", [item])
+            hollowcast.publish("items", [item], **options)
     assert hollowcast.publish("items", [dataclass_of(id=int, offers=list[public])(1, [])]).published
 
 

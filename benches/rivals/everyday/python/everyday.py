@@ -133,7 +133,11 @@ def compare_answers(trials: list[Trial]) -> None:
 def main(build: Path, folder: Path) -> None:
     keys = lines(folder / "keys.txt")
     trials = [trial for form in ("plain", "packed") for trial in hollowcast_trials(build, folder, form, keys)]
-    trials += lmdb_trials(open_lmdb(build, folder), keys)
+    measure(trials + lmdb_trials(open_lmdb(build, folder), keys), folder, len(keys))
+
+
+def measure(trials: list[Trial], folder: Path, asked: int) -> None:
+    """Prints a line for each turn of the chosen trials."""
     chosen = re.compile(os.environ.get("ONLY", ""))
     trials = [trial for trial in trials if chosen.search(f"{trial.read} {trial.reader}")]
     compare_answers(trials)
@@ -141,7 +145,7 @@ def main(build: Path, folder: Path) -> None:
     position = 0
     for _ in range(int(os.environ.get("ROUNDS") or 9)):
         for trial in trials:
-            nanoseconds, position = take_turn(trial, position, len(keys))
+            nanoseconds, position = take_turn(trial, position, asked)
             print("Python", folder.name, trial.read, trial.reader, f"{nanoseconds:.1f}", sep="\t")
 
 

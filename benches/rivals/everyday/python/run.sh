@@ -15,5 +15,10 @@ mkdir -p "$packages/hollowcast"
 cp "$here"/../../../../bindings/python/hollowcast/*.py "$packages/hollowcast"
 ln -sf "$(realpath "${HOLLOWCAST_EXTENSION:?must name the built extension}")" "$packages/hollowcast/_native.abi3.so"
 for folder in "$@"; do
-    PYTHONPATH=$packages python3 -B "$here/everyday.py" "$build" "$folder"
+    program=everyday.py
+    if [ "$(basename "$folder")" = vectors ]; then
+        program=vectors.py
+        [ -d "$packages/numpy" ] || python3 -m pip install --quiet --target "$packages" numpy==2.4.6 >&2
+    fi
+    PYTHONPATH=$packages python3 -B "$here/$program" "$build" "$folder"
 done
