@@ -32,6 +32,7 @@ java_reader() {
     corpus --packed "${reader[@]}"
     bindings/corpus/accessors/run.sh java
     javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" examples/languages/Follow.java tests/settings/Probe.java
+    javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" tests/names/Probe.java
 }
 
 node_reader() {
@@ -46,7 +47,7 @@ node_reader() {
     corpus node bindings/node/test/corpus.mjs
     corpus --packed node bindings/node/test/corpus.mjs
     bindings/corpus/accessors/run.sh ts
-    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages tests/settings tests/columns benches/rivals/everyday
+    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages tests/settings tests/columns tests/names benches/rivals/everyday
 }
 
 python_reader() {
