@@ -58,6 +58,7 @@ mod settings;
 mod throttle;
 #[cfg(feature = "web")]
 mod timeouts;
+mod traffic;
 mod trust;
 mod url;
 mod web;

@@ -212,6 +212,39 @@ func (p *puppet) replace() (size int64) {
 	return size
 }
 
+func TestOpenReturnsTheRecordedVersionAtItsDeadline(t *testing.T) {
+	p := newPuppet(t)
+	ctx, expire := context.WithCancel(t.Context())
+	opened := make(chan *hollowcast.Consumer)
+	go func() {
+		// The listener runs when the state is shown.
+		consumer, _ := hollowcast.Open(expiring{ctx}, "sample", hollowcast.OnFailure(func(error) {}),
+			hollowcast.OnChange(func(_, _ *hollowcast.State) { expire() }))
+		opened <- consumer
+	}()
+	first := p.Conn
+	p.accept()
+	p.say(p.view, "ok")
+	consumer := <-opened
+	equal(t, consumer != nil, true)
+	equal(t, consumer.State().Version(), p.consumer.State().Version())
+
+	// The consumer outlives an agent that never finished its start.
+	equal(t, p.Close(), nil)
+	p.accept()
+	_, _, _, _ = p.listener.Close(), p.Close(), first.Close(), consumer.Close()
+}
+
+// expiring is a context whose cancellation counts as its deadline.
+type expiring struct{ context.Context }
+
+func (e expiring) Err() error {
+	if e.Context.Err() == nil {
+		return nil
+	}
+	return context.DeadlineExceeded
+}
+
 func TestReplacedFilesAreMappedAgainAndReleasedOnDemand(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	puppets := []*puppet{newPuppet(t), newPuppet(t), newPuppet(t)}

@@ -75,6 +75,9 @@ func (s Status) Age() time.Duration { return time.Since(s.ConfirmedAt) }
 //
 // It returns as soon as there is a state: the current version, or the one that the host served last if the store does
 // not answer soon. It waits for a first version until ctx ends. Afterwards, ctx has no effect.
+//
+// If the host has an older version, Open waits for the download of the current one for up to 30 seconds, or until the
+// deadline of ctx. It returns with the older version if the download fails, stalls or takes longer.
 func Open(ctx context.Context, url string, options ...Option) (*Consumer, error) {
 	consumer := &Consumer{
 		options: newOptions(url, options), used: &usage{}, metrics: new([]lines.Line), oldFiles: &oldFiles{},
@@ -92,7 +95,8 @@ func Open(ctx context.Context, url string, options ...Option) (*Consumer, error)
 		leavers.add(consumer)
 	}
 	started := make(chan error, 1)
-	go (&follower{Consumer: consumer, started: started}).run()
+	following := &follower{Consumer: consumer, started: started}
+	go following.run()
 	var err error
 	select {
 	case err = <-started:
@@ -102,6 +106,9 @@ func Open(ctx context.Context, url string, options ...Option) (*Consumer, error)
 		time.Sleep(endPatience)
 		err = ErrClosed
 	case <-ctx.Done():
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && following.startsWithRecordedState() {
+			return consumer, nil
+		}
 		err = errors.Join(ctx.Err(), consumer.Status().Err)
 	}
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"hollowcast/internal/lines"
@@ -21,7 +22,21 @@ type follower struct {
 	*Consumer
 	// started gets the result of the first start, and is nil afterwards.
 	started chan<- error
-	retry   time.Duration
+	// isDecided is set when the first start fails, or when Open returns without its result.
+	isDecided atomic.Bool
+	retry     time.Duration
+}
+
+// startsWithRecordedState tells whether Open can return while the agent still waits for a newer version. If so, the
+// follower goes on even if that agent is lost.
+func (f *follower) startsWithRecordedState() bool {
+	state := f.State()
+	if state == nil || !f.isDecided.CompareAndSwap(false, true) {
+		return false
+	}
+	slog.Warn("hollowcast: the first refresh takes long; serving the recorded version until it succeeds",
+		"version", state.version)
+	return true
 }
 
 func (f *follower) run() {
@@ -37,7 +52,8 @@ func (f *follower) run() {
 		if f.isClosing() {
 			return
 		}
-		if f.started != nil && err != errAgentHangs && !errors.Is(err, errNoSocket) {
+		if f.started != nil && err != errAgentHangs && !errors.Is(err, errNoSocket) &&
+			f.isDecided.CompareAndSwap(false, true) {
 			f.started <- err
 			return
 		}

@@ -152,7 +152,10 @@ export interface Options {
   trust?: string;
   /** Settings of the store, such as `aws_region`. They prevail over the environment. */
   storageOptions?: Readonly<Record<string, string>>;
-  /** How many milliseconds {@link open} waits for a first version. Default: 30,000. */
+  /**
+   * How many milliseconds {@link open} waits for a first version. Default: 30,000. If the host has an older version,
+   * this also limits the wait for the download of the current version, which never exceeds 30 seconds.
+   */
   wait?: number;
   /** Ends the wait of {@link open}. Afterwards, it has no effect. */
   signal?: AbortSignal;

@@ -74,7 +74,10 @@ pub struct ConsumerBuilder {
     kept_states: usize,
     pinned: Option<Version>,
     wait: Wait,
-    first_refresh: Duration,
+    /// `None` unless the program has set it.
+    first_refresh: Option<Duration>,
+    /// See [`ConsumerBuilder::waits_for_download`].
+    waits_for_download: bool,
     poll: Option<PollOptions>,
     pace: Duration,
     spread: Duration,
@@ -88,8 +91,7 @@ pub struct ConsumerBuilder {
 
 /// Consumers that a bus wakes at the same time spread their requests over this time. It hardly delays a version.
 const SPREAD: Duration = Duration::from_millis(20);
-/// How long a start waits for the first refresh if there is a recorded state.
-/// Most refreshes take less, and a restart must not depend on the store.
+/// How long a start waits for the log if there is a recorded state. A restart must not depend on the store.
 const FIRST_REFRESH: Duration = Duration::from_secs(1);
 /// The time between two reports. A thousand consumers then send about three requests a second.
 const REPORT_INTERVAL: Duration = Duration::from_secs(300);
@@ -126,7 +128,8 @@ impl ConsumerBuilder {
             kept_states: DEFAULT_KEPT,
             pinned: None,
             wait: Wait::default(),
-            first_refresh: FIRST_REFRESH,
+            first_refresh: None,
+            waits_for_download: false,
             poll: None,
             pace: Duration::ZERO,
             spread: SPREAD,
@@ -415,18 +418,32 @@ impl ConsumerBuilder {
     }
 
     /// Sets how long the start waits for a first version. Default: forever.
+    ///
+    /// A restart waits for the download of another version for at most 30 s, or for this time if it is shorter. It then
+    /// serves the version that the host has.
     #[must_use]
     pub fn wait(mut self, wait: Wait) -> Self {
         self.wait = wait;
         self
     }
 
-    /// Sets how long the start waits for the first refresh if the state directory has a state to serve already (keeps semantics 24). Default: 1 s.
-    ///
+    /// Lets a restart wait for a download whatever [`wait`](Self::wait) says, for a front end whose default is not to
+    /// wait for a first version.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn waits_for_download(mut self) -> Self {
+        self.waits_for_download = true;
+        self
+    }
+
+    /// Sets a fixed limit for the first refresh if the state directory has a state to serve already (keeps semantics 24).
     /// Afterwards the consumer serves that state, and the refresh continues in the background.
+    ///
+    /// By default, the start waits 1 s for the log. If the log names another version, the start waits for up to 30 s
+    /// while the download makes progress. It also runs a compaction that is due, which a short job would never finish.
     #[must_use]
     pub fn first_refresh(mut self, longest: Duration) -> Self {
-        self.first_refresh = longest;
+        self.first_refresh = Some(longest);
         self
     }
 

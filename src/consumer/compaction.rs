@@ -32,7 +32,7 @@ pub(super) struct Compactor {
 }
 
 impl Compactor {
-    fn thresholds_for(&self, state: &State) -> CompactionThresholds {
+    pub(super) fn thresholds_for(&self, state: &State) -> CompactionThresholds {
         self.thresholds.on_disk(state, self.loader.segments())
     }
 }
@@ -66,23 +66,25 @@ impl Shared {
     ///
     /// After a failure, the steps must grow as much again, because each try writes all data.
     pub(super) async fn compact_if_crowded(&self) {
-        let Compactor { loader, thresholds, turn, failed_at, .. } = &self.compactor;
-        let Some(directory) = loader.segments().state_directory() else { return };
-        let is_crowded = |failed_at: u64| {
-            let state = self.state.load();
-            let lacks_files = failed_at == 0 && FilePressure::of_process() == FilePressure::High;
-            directory.is_crowded_by(state.step_bytes(thresholds).saturating_sub(failed_at))
-                || lacks_files && state.is_compaction_due(&self.compactor.thresholds_for(&state))
-        };
-        if is_crowded(0) {
-            let _turn = turn.lock().await;
-            let must_compact = is_crowded(failed_at.load(Ordering::Relaxed));
+        if self.is_crowded(0) {
+            let _turn = self.compactor.turn.lock().await;
+            let must_compact = self.is_crowded(self.compactor.failed_at.load(Ordering::Relaxed));
             while must_compact && self.needs_compaction() {
                 if let Err(error) = self.compact_if_due().await {
                     return tracing::warn!(%error, "{FAILED}");
                 }
             }
         }
+    }
+
+    /// `failed_at` is the size of the steps at the last failure, or 0.
+    pub(super) fn is_crowded(&self, failed_at: u64) -> bool {
+        let Compactor { loader, thresholds, .. } = &self.compactor;
+        let Some(directory) = loader.segments().state_directory() else { return false };
+        let state = self.state.load();
+        let lacks_files = failed_at == 0 && FilePressure::of_process() == FilePressure::High;
+        directory.is_crowded_by(state.step_bytes(thresholds).saturating_sub(failed_at))
+            || lacks_files && state.is_compaction_due(&self.compactor.thresholds_for(&state))
     }
 
     /// The caller has the turn.

@@ -336,6 +336,13 @@ impl Follower {
         .boxed()
     }
 
+    /// Learns the target without moving. The next refresh meets a failure again, and reports it.
+    pub(super) async fn look_at_log(&mut self) {
+        if let Ok(entry) = self.read_log().boxed().await {
+            self.entry.store(Some(Arc::new(entry)));
+        }
+    }
+
     /// Returns the tail. If it is not trusted, a consumer without a state takes the last entry that is.
     async fn read_log(&mut self) -> Result<LogEntry> {
         let error =

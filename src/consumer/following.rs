@@ -1,6 +1,5 @@
-//! Refreshes in the background: the first one, one after each announcement, and those after a failure or damage.
+//! Refreshes in the background: after each announcement, and after a failure or damage.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -16,27 +15,6 @@ use crate::tasks::{self, Panic};
 const REPAIR_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Shared {
-    /// Refreshes a recorded state until `patience` ends. Returns the refresh, which then has to be continued.
-    pub(super) async fn first_refresh(
-        self: &Arc<Self>,
-        patience: impl Future<Output = ()>,
-    ) -> BoxFuture<'static, bool> {
-        let shared = Arc::clone(self);
-        let mut refresh = async move { shared.try_refresh(None).await }.boxed();
-        tokio::select! {
-            biased;
-            is_refreshed = &mut refresh => future::ready(is_refreshed).boxed(),
-            () = patience => {
-                let version = self.state.load().version();
-                tracing::warn!(
-                    %version,
-                    "the first refresh takes long; serving the recorded version until it succeeds"
-                );
-                then_yield(refresh).boxed()
-            }
-        }
-    }
-
     /// Refreshes after each announcement, and soon after a failure. A panic counts as a failure.
     ///
     /// `first` is the refresh of the start, which may not have ended yet. It is `None` after a restart of the task.
@@ -127,7 +105,7 @@ impl Shared {
 }
 
 /// Lets the runtime drop the task after a refresh. It may have shut down while a listener was in `block_in_place`, and the next timer would panic.
-async fn then_yield(refresh: impl Future<Output = bool>) -> bool {
+pub(super) async fn then_yield(refresh: impl Future<Output = bool>) -> bool {
     let is_refreshed = refresh.await;
     tokio::task::yield_now().await;
     is_refreshed

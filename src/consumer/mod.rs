@@ -38,6 +38,7 @@ mod plain_switch;
 mod purge;
 mod reaper;
 mod remote;
+mod restart;
 mod scheduler;
 mod source_position;
 mod status;

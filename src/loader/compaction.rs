@@ -20,6 +20,8 @@ pub(crate) const COMPACTION_RETRY: Duration = Duration::from_secs(300);
 pub(crate) enum DueTables {
     /// Those that have reached a threshold.
     Reaching(CompactionThresholds),
+    /// The same, as far as a start can wait for them.
+    AtStart(CompactionThresholds),
     /// Those with dead rows of versions below this floor.
     WithRowsBelow(Version),
 }
@@ -37,6 +39,9 @@ impl VersionLoader {
         workers::run_in_background(move || match due {
             DueTables::Reaching(thresholds) => {
                 Compaction::of(&state, &thresholds, &segments, || stop.is_cancelled())
+            }
+            DueTables::AtStart(thresholds) => {
+                Compaction::at_start(&state, &thresholds, &segments, || stop.is_cancelled())
             }
             DueTables::WithRowsBelow(floor) => {
                 Compaction::purging(&state, floor, &segments, || stop.is_cancelled())

@@ -47,7 +47,7 @@ impl FetchedSections {
 /// Fetches a blob without the types and parts that `filter` excludes (keeps semantics 22).
 ///
 /// Costs one request for the header, and further ones for sections that are not in the state directory. A delta that fits into one request
-/// is fetched whole if all types are wanted.
+/// is fetched whole if all types are wanted, unless an unfinished download may have left its sections.
 pub(super) async fn fetch_blob(
     dataset: &Dataset,
     segments: &SegmentStore,
@@ -59,8 +59,10 @@ pub(super) async fn fetch_blob(
     // The host is more likely to have the sections of a snapshot already.
     let is_delta = !matches!(ObjectName::parse(&reference.name), Some(ObjectName::Snapshot { .. }));
     let is_small = requests.needs_all_bytes() && reference.length <= SMALL_SNAPSHOT_LENGTH;
-    let is_whole =
-        (is_delta || is_small) && filter.is_everything() && reference.length <= requests.range_length();
+    let may_have_sections = requests.may_be_resumed() && segments.reusable().is_some();
+    let is_whole = (is_delta && !may_have_sections || is_small)
+        && filter.is_everything()
+        && reference.length <= requests.range_length();
     let length = if is_whole { reference.length } else { first_length(filter) };
     let remote = RemoteBlob::open(dataset, reference, length, requests).await?;
     let header = Arc::clone(remote.header());

@@ -11,6 +11,7 @@ use object_store::path::Path;
 use super::error::StoreError;
 use super::read_ahead::ReadAhead;
 use super::retry::RetryOptions;
+use super::traffic::Traffic;
 use super::url::Place;
 use super::{Store, Writers};
 use crate::environment::Environment;
@@ -40,12 +41,13 @@ pub struct Dataset {
     environment: Environment,
     /// Shared, because many futures contain several datasets.
     retries: Arc<RetryOptions>,
-    pub(super) read_ahead: ReadAhead,
+    pub(super) read_ahead: Arc<ReadAhead>,
     /// Clones share them.
     pub(crate) keys: Arc<Keys>,
     pub(crate) writers: Writers,
     /// Clones share the count, so that it outlasts a producer.
     pub(crate) heartbeat_failures: Arc<AtomicU64>,
+    pub(crate) traffic: Arc<Traffic>,
 }
 
 impl Dataset {
@@ -91,10 +93,11 @@ impl Dataset {
             root,
             environment,
             retries,
-            read_ahead: ReadAhead::default(),
+            read_ahead: Arc::default(),
             keys,
             writers: Writers::default(),
             heartbeat_failures: Arc::default(),
+            traffic: Arc::default(),
         }
     }
 

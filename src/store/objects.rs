@@ -84,7 +84,7 @@ impl Dataset {
 
     pub(super) async fn get_at(&self, path: &Path, limit: u64) -> Result<Bytes, StoreError> {
         let read = async |path: &Path| {
-            let found = self.client().get(path).await?;
+            let found = self.traffic.watch(self.client().get(path).await?);
             Ok(if found.meta.size > limit { Err(found.meta.size) } else { Ok(body::read(found).await?) })
         };
         let bytes = self.retry(path, || read(path)).await?;
@@ -192,7 +192,7 @@ impl Dataset {
         let options = GetOptions { range: Some(GetRange::Bounded(range)), ..GetOptions::default() };
         let answer = self.client().get_opts(&self.path(name), options).await;
         running.note(&answer);
-        Ok((answer?, running))
+        Ok((self.traffic.watch(answer?), running))
     }
 
     /// Returns the length of an object in bytes.

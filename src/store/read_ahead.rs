@@ -13,12 +13,12 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::{Dataset, ObjectName};
 
-/// The requests of the last announcement. Clones share them.
-#[derive(Clone, Debug, Default)]
+/// The requests of the last announcement. Clones of a dataset share them.
+#[derive(Debug, Default)]
 pub(super) struct ReadAhead {
-    heads: Arc<Mutex<Vec<Head>>>,
+    heads: Mutex<Vec<Head>>,
     /// The tail object that has woken a consumer over HTTP. A second request might reach a cache with an older one.
-    polled: Arc<Mutex<Option<Bytes>>>,
+    polled: Mutex<Option<Bytes>>,
 }
 
 /// The first bytes of an object.
@@ -54,7 +54,7 @@ impl Dataset {
     /// The same dataset, with requests of its own that are read ahead. Clones share theirs.
     #[must_use]
     pub(crate) fn reading_ahead_alone(mut self) -> Self {
-        self.read_ahead = ReadAhead::default();
+        self.read_ahead = Arc::default();
         self
     }
 

@@ -75,12 +75,13 @@ impl Dataset {
         let clock = &self.environment().clock;
         let begun = clock.monotonic();
         let mut delays = self.retries().delays(self.environment());
-        let mut tries = 0;
+        let (mut tries, _request) = (0, self.traffic.open_request());
         loop {
             tries += 1;
             let error = match operation().await {
                 Ok(value) => {
                     self.report_success();
+                    self.traffic.note_arrival();
                     return Ok(value);
                 }
                 Err(error) => error,

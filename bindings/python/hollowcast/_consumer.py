@@ -40,7 +40,7 @@ def open(
     ring: str | None = None,
     leave_on_sigterm: bool = False,
     metrics_name: str | None = None,
-    wait: float = 0,
+    wait: float | None = None,
     poll: float = 10,
     pace: float = 0,
     bus: str | None = None,
@@ -51,7 +51,8 @@ def open(
 ) -> Consumer:
     """Loads a dataset, and follows it in the background.
 
-    If the store does not answer, the consumer starts with the version that this host served last.
+    If the store does not answer, the consumer starts with the version that this host served last. It does
+    the same if the download of the current version fails, stalls, or takes more than 30 seconds.
 
     Args:
         url: A folder, or `s3://bucket/path`, `gs://bucket/path`, `az://container/path` or, for a mirror,
@@ -78,7 +79,8 @@ def open(
         leave_on_sigterm: Installs a handler of SIGTERM, so that the signal does not count as a crash. The process
             leaves the fleet, and then the signal does what it did before. Outside the main thread, it only warns.
         metrics_name: The label `dataset` in `Metrics`. Default: the name of the dataset.
-        wait: Seconds to wait for a first version; `math.inf` for no limit.
+        wait: Seconds to wait for a first version; `math.inf` for no limit. Default: no wait. A number below 30
+            also limits the wait for a download if the host has an older version.
         poll: Seconds between two checks for a new version.
         pace: The fewest seconds between two new versions. Take-backs, pins, waits for a position and `refresh` are
             not paced.
@@ -165,8 +167,9 @@ class Consumer(Tables):
         lacks_handler = not self._options["leave_on_sigterm"] and _process.may_be_terminated(is_inherited)
         is_forking_master = is_inherited and _servers.is_uwsgi_master()
         self._name = "" if lacks_handler or is_forking_master else self._options["name"]
+        options = {**self._options, "name": self._name, "is_inherited": is_inherited}
         with self._options["acceptance"].starting() as candidates:
-            started = _native.Consumer(self._location, {**self._options, "name": self._name}, candidates)
+            started = _native.Consumer(self._location, options, candidates)
         _ending.add(started)
         # Other greenlets run while the watcher starts, and must find this consumer started.
         self._started = started

@@ -29,6 +29,9 @@ use crate::threads::{Threads, join, wait};
 
 type StatusFields = (u64, u64, u64, SystemTime, f64, Option<&'static str>, Option<String>, Vec<String>);
 
+/// The child of a fork starts its consumer within a lookup, which must not wait for a download.
+const FIRST_REFRESH_OF_CHILD: Duration = Duration::from_secs(1);
+
 /// The options of `hollowcast.open`.
 #[derive(FromPyObject)]
 #[pyo3(from_item_all)]
@@ -42,7 +45,9 @@ struct Options {
     required_members: Vec<(String, crate::classes::MemberPaths)>,
     name: String,
     ring: Option<String>,
-    wait: f64,
+    wait: Option<f64>,
+    /// Whether the consumer starts again after a fork.
+    is_inherited: bool,
     poll: f64,
     pace: f64,
     metrics_name: Option<String>,
@@ -61,7 +66,7 @@ impl Options {
             part: self.part.map(|(index, count)| (index, count, self.partial_types)),
             indexes: self.indexes.iter().map(Definition::parse).collect::<Result<_>>()?,
             pinned: self.version.map(Version),
-            wait: Some(seconds(self.wait)),
+            wait: Some(seconds(self.wait.unwrap_or(0.0))),
             poll: Some(seconds(self.poll)),
             pace: Some(seconds(self.pace)),
             ..ConsumerSettings::default()
@@ -126,8 +131,13 @@ impl Consumer {
         let meter = Meter::new(options.metrics_name.as_deref());
         let required = std::mem::take(&mut options.required_fields).into_iter();
         let members = std::mem::take(&mut options.required_members).into_iter();
-        let builder =
-            hollowcast::Consumer::builder(&dataset).settings(options.settings(&location)?).unpacks_lookups();
+        let builder = hollowcast::Consumer::builder(&dataset);
+        let builder = match options.wait {
+            _ if options.is_inherited => builder.first_refresh(FIRST_REFRESH_OF_CHILD),
+            Some(_) => builder,
+            None => builder.waits_for_download(),
+        };
+        let builder = builder.settings(options.settings(&location)?).unpacks_lookups();
         let builder = required.fold(builder, |builder, (name, fields)| builder.name_fields(&name, fields));
         let builder = members.fold(builder, |builder, (name, paths)| builder.name_members(&name, paths));
         let builder = builder.listener(meter.clone()).listener(last_refresh.clone());

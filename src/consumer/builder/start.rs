@@ -10,7 +10,7 @@ use futures::future;
 use tokio::sync::{Mutex, Notify};
 
 use super::settings::Resolved;
-use super::{ConsumerBuilder, Wait};
+use super::{ConsumerBuilder, FIRST_REFRESH, Wait};
 use crate::announce::{AnnouncementWatcher, watch};
 use crate::cache::SegmentStore;
 use crate::consumer::compaction::Compactor;
@@ -18,6 +18,7 @@ use crate::consumer::follower::{Follower, FollowerOptions};
 use crate::consumer::kept::KeptStates;
 use crate::consumer::packing::Packer;
 use crate::consumer::reaper::Reaper;
+use crate::consumer::restart::{LONGEST_RESTART, RestartLimits};
 use crate::consumer::scheduler::Scheduler;
 use crate::consumer::{Consumer, ConsumerError, Meter, RefreshListener, Shared, StateChange};
 use crate::environment::{Backoff, Environment};
@@ -38,7 +39,7 @@ const LONGEST_RETRY: Duration = Duration::from_secs(30);
 
 impl ConsumerBuilder {
     /// Starts the consumer, and returns as soon as there is a state to read: the target version, or the state that the host served last if the store does not
-    /// answer soon (keeps semantics 23, 24).
+    /// answer soon, or if the download fails, stalls or takes [too long](ConsumerBuilder::first_refresh) (keeps semantics 23, 24).
     ///
     /// # Errors
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
@@ -69,13 +70,27 @@ impl ConsumerBuilder {
         let reporter = Arc::new(reporter);
         let starting = Starting::begin(&reporter);
         // The program may die again as soon as it has a state.
-        reporter.deliver_trouble(self.first_refresh).await;
+        reporter.deliver_trouble(self.restart_limits().log).await;
         let started = Box::pin(self.follow(segments, rows, purger, Some(membership))).await;
         if started.is_err() {
             reporter.leave().await;
         }
         starting.finish();
         Ok(Consumer { reporter: Some(reporter), ..started? })
+    }
+
+    fn restart_limits(&self) -> RestartLimits {
+        let download = match self.wait {
+            Wait::AtMost(longest) if !self.waits_for_download => longest.min(LONGEST_RESTART),
+            Wait::Never if !self.waits_for_download => Duration::ZERO,
+            _ => LONGEST_RESTART,
+        };
+        // A reader that has outlived its agent is running already.
+        let is_running = self.remote.as_ref().is_some_and(|remote| remote.has_outlived());
+        RestartLimits {
+            log: self.first_refresh.unwrap_or(FIRST_REFRESH),
+            download: (self.first_refresh.is_none() && !is_running).then_some(download),
+        }
     }
 
     /// Loads a first state, and starts the tasks that keep it current.
@@ -86,7 +101,7 @@ impl ConsumerBuilder {
         purger: Purger,
         membership: Option<Arc<Membership>>,
     ) -> Result<Consumer> {
-        let environment = self.dataset.environment().clone();
+        let (environment, limits) = (self.dataset.environment().clone(), self.restart_limits());
         let dataset = self.dataset.reading_ahead_alone();
         let meter = Meter::built_in(self.metrics_name, self.listeners.is_empty());
         self.listeners.insert(0, meter.clone());
@@ -96,7 +111,7 @@ impl ConsumerBuilder {
         self.field_watch.name(|names| names.indexed = self.indexes.paths());
         let indexer = Indexer::new(self.indexes, segments.clone())?;
         let packer = Arc::new(Packer::new(&segments, rows, dataset.name()));
-        let loader = VersionLoader::new(&dataset, segments)
+        let loader = VersionLoader::new(&dataset.clone().with_own_traffic(), segments)
             .with_rows(rows)
             .with_chosen_transfer(self.transfer)
             .with_types(self.types)
@@ -128,7 +143,7 @@ impl ConsumerBuilder {
             keys: self.keys,
         };
         let mut follower = Follower::new(loader, options);
-        if let Err(error) = follower.warm_start(self.first_refresh).await {
+        if let Err(error) = follower.warm_start(limits.log).await {
             tracing::warn!(%error, "the recorded state cannot be used; starting from the store");
         }
         let (mut watcher, bus_status) = watch(&dataset, self.bus, self.poll, self.spread);
@@ -139,11 +154,8 @@ impl ConsumerBuilder {
         follower.settle_rows();
         let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));
         shared.tell_changed(&StateChange::first(shared.state.load_full()));
-        let first = if is_served {
-            shared.first_refresh(environment.clock.sleep(self.first_refresh)).await
-        } else {
-            future::ready(true).boxed()
-        };
+        let first =
+            if is_served { shared.restart(limits).boxed().await } else { future::ready(true).boxed() };
         let following = (Arc::clone(&shared), Some(first), watcher);
         let tasks = [
             tasks::spawn("follower", following, |(shared, first, watcher)| {

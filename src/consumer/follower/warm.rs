@@ -14,6 +14,9 @@ use crate::log::LogEntry;
 use crate::log::position::LogPosition;
 use crate::workers;
 
+/// The key of the state that a start has compacted last. No consumer starts from it.
+const REPLACED: &str = "\u{1}replaced";
+
 impl Follower {
     /// Loads the state that the host served last, or the fallback if this program refuses that state or died of it.
     ///
@@ -101,6 +104,23 @@ impl Follower {
             self.record_generation(loaded.state.dataset()).await;
             self.record_as(loaded, &self.record_key).await;
         }
+    }
+
+    /// Records the current state before a start compacts it, and evicts the files of the state that was recorded so before.
+    ///
+    /// The files that a compaction replaces are still mapped when a short job exits, so only a later job can evict them.
+    pub(in crate::consumer) async fn record_as_replaced(&self) {
+        let Some((loaded, directory)) = self.own().zip(self.loader.segments().state_directory().cloned())
+        else {
+            return;
+        };
+        let (dataset, reader) = (loaded.state.dataset(), directory.clone());
+        let records = workers::run_blocking(move || reader.served_states(dataset).unwrap_or_default()).await;
+        let replaced = records.into_iter().flatten().filter(|record| record.ring == REPLACED);
+        let mut sections: Vec<_> =
+            replaced.flat_map(|record| record.sections().collect::<Vec<_>>()).collect();
+        self.record_as(loaded, REPLACED).await;
+        workers::run_blocking(move || directory.evict_among(&mut sections)).await;
     }
 
     /// Deletes the records of a history that was replaced. Their higher numbers would make them prevail over all new ones.

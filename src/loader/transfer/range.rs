@@ -41,6 +41,7 @@ pub(super) async fn fetch_range(
     permits: impl Send + Sync + 'static,
     decoder: mpsc::UnboundedSender<Piece>,
 ) -> Result<(), TransferError> {
+    let _request = dataset.traffic.open_request();
     let mut pieces = dataset.pieces(&name, range.clone());
     let mut backlog = Backlog { decoder, permits: Arc::new(permits), missing: range, buffer: None };
     while let Ok(Some(bytes)) = pieces.try_next().await {

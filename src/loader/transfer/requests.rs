@@ -25,6 +25,8 @@ pub(crate) struct Requests {
     budget: Option<Arc<Mutex<Arc<DownloadBudget>>>>,
     /// See [`Requests::needing_all_bytes`].
     needs_all_bytes: bool,
+    /// Whether the route has several blobs.
+    is_long: bool,
     pub(super) progress: Arc<dyn Progress>,
 }
 
@@ -32,7 +34,7 @@ impl Requests {
     /// Applies the limits in `options`.
     pub(crate) fn new(options: &TransferOptions, progress: Arc<dyn Progress>) -> Self {
         let (options, permits) = (options.clone(), Arc::new(Semaphore::new(options.requests.max(1))));
-        Self { options, permits, budget: None, needs_all_bytes: false, progress }
+        Self { options, permits, budget: None, needs_all_bytes: false, is_long: false, progress }
     }
 
     /// Applies `limits` to the blobs of `route`, within the memory that all datasets share. Their futures must be polled until they are dropped.
@@ -42,10 +44,11 @@ impl Requests {
         limits: &DownloadLimits,
         progress: Arc<dyn Progress>,
     ) -> Self {
+        let is_long = route.blobs().count() > 1;
         let is_small = !matches!(route, Route::Snapshot { .. }) && route.bytes() <= SMALL_REFRESH_BYTES;
         let budget =
             DownloadBudget::of(store, if is_small { Lane::Small } else { Lane::Large }, limits.memory_bytes);
-        Self { budget: Some(Arc::new(Mutex::new(budget))), ..Self::new(&limits.options, progress) }
+        Self { budget: Some(Arc::new(Mutex::new(budget))), is_long, ..Self::new(&limits.options, progress) }
     }
 
     /// Sets whether all sections of each blob will be fetched. Their requests then do not wait for its header.
@@ -55,6 +58,11 @@ impl Requests {
 
     pub(crate) fn needs_all_bytes(&self) -> bool {
         self.needs_all_bytes
+    }
+
+    /// Tells whether an earlier process may have fetched some blobs of this download before it exited.
+    pub(crate) fn may_be_resumed(&self) -> bool {
+        self.is_long && !self.needs_all_bytes
     }
 
     /// Takes the memory for requests of these lengths, if this download has a budget and need not wait.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::{Compaction, CompactionError};
 use crate::cache::{FilePressure, SegmentStore};
 use crate::identifiers::Version;
 use crate::state::base::Shard;
@@ -44,6 +45,9 @@ const PACKED_CHANGES_BYTES: u64 = 1 << 20;
 /// all tables together at most so many bytes, which `docs/sizing.md` includes.
 const PACKED_ALLOWANCE_BYTES: u64 = 32 << 20;
 
+/// A start does not wait for a new base in place of one whose plain rows are larger than this.
+const START_BASE_BYTES: u64 = 256 << 20;
+
 impl Default for CompactionThresholds {
     fn default() -> Self {
         Self { base_share: 8, base_records: 1 << 16, sections: 64, steps: 256, files: 512 }
@@ -84,7 +88,41 @@ pub(super) enum CompactionKind {
     Levels,
 }
 
+impl Compaction {
+    /// As [`Compaction::of`], for a start that waits for the result.
+    pub(crate) fn at_start(
+        state: &State,
+        thresholds: &CompactionThresholds,
+        segments: &SegmentStore,
+        stopped: impl Fn() -> bool + Sync,
+    ) -> Result<Self, CompactionError> {
+        Self::of_tables(state, state.due_at_start(thresholds, START_BASE_BYTES), segments, stopped)
+    }
+}
+
 impl State {
+    /// Tells whether [`Compaction::at_start`] would write anything.
+    pub(crate) fn is_compaction_due_at_start(&self, thresholds: &CompactionThresholds) -> bool {
+        self.due_at_start(thresholds, START_BASE_BYTES).next().is_some()
+    }
+
+    /// Returns the due compactions that the next start benefits from. A base above `base_bytes` stays, and only its
+    /// steps are merged if there are many.
+    fn due_at_start(
+        &self,
+        thresholds: &CompactionThresholds,
+        base_bytes: u64,
+    ) -> impl Iterator<Item = (&Arc<Table>, CompactionKind)> {
+        let files = self.files_threshold(thresholds.files.max(1));
+        self.due_tables(thresholds).filter_map(move |(table, kind)| match kind {
+            CompactionKind::Levels => None,
+            CompactionKind::Base if table.plain_base_bytes() > base_bytes => {
+                table.is_history_long(thresholds, files).then_some((table, CompactionKind::Changes))
+            }
+            CompactionKind::Base | CompactionKind::Changes => Some((table, kind)),
+        })
+    }
+
     /// Tells whether a table reaches one of the thresholds.
     pub(crate) fn is_compaction_due(&self, thresholds: &CompactionThresholds) -> bool {
         self.due_tables(thresholds).next().is_some()
@@ -158,18 +196,21 @@ impl Table {
         if let Some(kind) = self.due_beside_packed_rows(changed, all_plain_bytes) {
             return Some(kind);
         }
-        // The first step can be the result of a compaction, so its sections count as one.
-        let first = self.applied.first().map_or(0, |step| step.sections.len());
-        let sections = (self.overlay.live_sections().count() + 1).saturating_sub(first);
-        let is_history_long = sections >= thresholds.sections.max(2)
-            || self.applied.len() >= thresholds.steps.max(2)
-            || self.files() >= files
-            || self.is_cheap_merge_due(thresholds);
-        match is_history_long {
+        match self.is_history_long(thresholds, files) {
             true if is_base_outdated => Some(CompactionKind::Base),
             true => Some(CompactionKind::Changes),
             false => self.overlay.is_merge_due().then_some(CompactionKind::Levels),
         }
+    }
+
+    fn is_history_long(&self, thresholds: &CompactionThresholds, files: usize) -> bool {
+        // The first step can be the result of a compaction, so its sections count as one.
+        let first = self.applied.first().map_or(0, |step| step.sections.len());
+        let sections = (self.overlay.live_sections().count() + 1).saturating_sub(first);
+        sections >= thresholds.sections.max(2)
+            || self.applied.len() >= thresholds.steps.max(2)
+            || self.files() >= files
+            || self.is_cheap_merge_due(thresholds)
     }
 
     /// Small changes are merged after a few steps, so that many datasets fit into one process.
@@ -296,6 +337,17 @@ mod tests {
             due(&version.1)
         };
         assert_eq!([changes(100, 2), changes(100, 3), changes(10, 3)], [None, Some(Changes), Some(Base)]);
+    }
+
+    #[test]
+    fn a_start_keeps_a_large_base_and_merges_only_a_long_history() {
+        let at_start =
+            |state: &State, base_bytes| state.due_at_start(&SMALL, base_bytes).next().map(|(_, kind)| kind);
+        let mut version = zeros(48);
+        change(&mut version, |items| items.extend((0..7).map(|id| (id, 1))));
+        assert_eq!([at_start(&version.1, u64::MAX), at_start(&version.1, 0)], [Some(Base), None]);
+        (7..10).for_each(|id| change(&mut version, |items| items.extend([(id, 1)])));
+        assert_eq!([at_start(&version.1, u64::MAX), at_start(&version.1, 0)], [Some(Base), Some(Changes)]);
     }
 
     #[test]

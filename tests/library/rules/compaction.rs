@@ -37,12 +37,14 @@ async fn producer_with_cities(fixture: &Fixture, count: u32) -> Producer {
     producer
 }
 
+/// Because of `first_refresh`, a restart leaves its compactions to the background.
 fn consumer(fixture: &Fixture, events: &Arc<Events>, thresholds: CompactionThresholds) -> ConsumerBuilder {
     fixture
         .consumer_builder()
         .memory(fixture.mapped())
         .listener(Arc::clone(events) as _)
         .compaction(thresholds)
+        .first_refresh(Duration::from_secs(1))
 }
 
 /// Number of sections that hold changes of `City`.

@@ -39,6 +39,8 @@ pub(crate) enum Answer {
     DelayWithTimeout(Duration),
     /// Serves a GET, but the answer breaks off in the middle.
     BreakOff,
+    /// Serves a GET in 20 pieces, each after this time.
+    Trickle(Duration),
     /// Never answers.
     Hang,
     /// Panics.
@@ -204,7 +206,7 @@ impl ScriptedStore {
         async move {
             client.take_turns().await;
             match answer {
-                Answer::Normal | Answer::BreakOff => (),
+                Answer::Normal | Answer::BreakOff | Answer::Trickle(_) => (),
                 Answer::Fail => return Err(failure()),
                 Answer::Status(status) => {
                     let source = format!("non-2xx status code: {status}").into();
@@ -297,6 +299,16 @@ impl ObjectStore for ScriptedStore {
             let whole = self.inner.get_opts(path, options).await?.bytes().await?;
             let pieces = [Ok(whole.slice(..whole.len() / 2)), Err(failure())];
             found.payload = GetResultPayload::Stream(futures::stream::iter(pieces).boxed());
+        } else if let Answer::Trickle(pause) = answer {
+            let whole = self.inner.get_opts(path, options).await?.bytes().await?;
+            let pieces = futures::stream::iter(0..20_usize).then(move |at| {
+                let piece = whole.slice(whole.len() * at / 20..whole.len() * (at + 1) / 20);
+                async move {
+                    tokio::time::sleep(pause).await;
+                    Ok(piece)
+                }
+            });
+            found.payload = GetResultPayload::Stream(pieces.boxed());
         }
         Ok(found)
     }

@@ -42,6 +42,9 @@ public final class Consumer implements AutoCloseable {
             var reason = (HollowcastException) failed.getCause();
             throw new HollowcastException(reason.kind(), reason.getMessage(), reason);
         } catch (TimeoutException late) {
+            if (startsWithRecordedState()) {
+                return;
+            }
             HollowcastException reason = status().failure().orElse(null);
             close();
             String message = "there is no version after " + timeout.toMillis() + " ms";
@@ -51,6 +54,21 @@ public final class Consumer implements AutoCloseable {
             close();
             throw HollowcastException.interrupted(interrupt);
         }
+    }
+
+    /** Ends the start while the agent still waits for a newer version, if there is a state to serve meanwhile. */
+    private boolean startsWithRecordedState() {
+        State recorded = follower.state;
+        if (recorded == null) {
+            return false;
+        }
+        // From now on, the follower replaces an agent that is lost.
+        if (follower.started.complete(null)) {
+            System.getLogger("hollowcast").log(System.Logger.Level.WARNING,
+                    "the first refresh takes long; serving the recorded version " + recorded.version()
+                            + " until it succeeds");
+        }
+        return !follower.started.isCompletedExceptionally();
     }
 
     /** Begins a consumer of the dataset at a URL, such as {@code ./data/movies} or {@code s3://bucket/movies}. */

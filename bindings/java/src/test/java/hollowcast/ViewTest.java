@@ -81,6 +81,21 @@ class ViewTest extends Fixture {
         contains(expected, Line.decode(answer.get()));
     }
 
+    @Test
+    void aStartThatTimesOutServesTheVersionThatItHas() throws Exception {
+        String view = Files.readString(sample.resolve("view.txt"));
+        run(new ProcessBuilder("cp", "-R", sample + "/.", "."));
+        Path socket = folder.resolve("agent.sock");
+        try (var listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            listener.bind(UnixDomainSocketAddress.of(socket));
+            // This agent never ends its start, as if it were downloading a newer version.
+            Follower.daemon("agent", () -> serve(listener, view, "")).start();
+            try (Consumer consumer = Consumer.builder("sample").socket(socket).start(Duration.ofSeconds(3))) {
+                assertEquals(view.split(" ")[1], Long.toString(consumer.state().version()));
+            }
+        }
+    }
+
     /** Starts a consumer on the sample, with an edit of its view. */
     private Consumer replay(String before, String after) throws Exception {
         String view = Files.readString(sample.resolve("view.txt")).replaceFirst(Pattern.quote(before), after);
@@ -88,19 +103,19 @@ class ViewTest extends Fixture {
         Path socket = folder.resolve("agent.sock");
         try (var listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             listener.bind(UnixDomainSocketAddress.of(socket));
-            Follower.daemon("agent", () -> serve(listener, view)).start();
+            Follower.daemon("agent", () -> serve(listener, view, "done\n")).start();
             return options.apply(Consumer.builder("sample")).socket(socket).start();
         }
     }
 
-    private void serve(ServerSocketChannel listener, String view) {
+    private void serve(ServerSocketChannel listener, String view, String result) {
         try (SocketChannel reader = listener.accept()) {
             var input = new BufferedReader(Channels.newReader(reader, US_ASCII));
             input.lines().filter("start"::equals).findFirst().orElseThrow();
             reader.write(US_ASCII.encode(view));
             answer.complete(input.lines().filter(line -> !line.equals("ping")).findFirst().orElseThrow());
             if ("ok".equals(answer.join())) {
-                reader.write(US_ASCII.encode("done\n"));
+                reader.write(US_ASCII.encode(result));
                 input.readLine();
             }
         } catch (IOException failure) {

@@ -1,0 +1,147 @@
+//! A restart gets the current version, and a host stays healthy although each of its processes exits at once.
+
+use std::fmt::Write;
+use std::fs;
+use std::time::Duration;
+
+use hollowcast::consumer::{ConsumerBuilder, Wait};
+use hollowcast::{Consumer, Producer};
+use tokio::time::{Instant, sleep};
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::fixture::{Fixture, grow};
+use super::store::Answer;
+use crate::support::cities::{cities, upsert};
+use crate::support::published;
+
+const SECOND: Duration = Duration::from_secs(1);
+/// The answer takes 10 s.
+const SLOW: Answer = Answer::Trickle(Duration::from_millis(500));
+
+fn job(fixture: &Fixture) -> ConsumerBuilder {
+    fixture.quiet_consumer().memory(fixture.mapped()).wait(Wait::Forever)
+}
+
+/// Restarts a host that has version 1 while the log names version 2, whose blobs get `answer`. Returns the consumer
+/// and the seconds that its start took on the paused clock.
+async fn restart(fixture: &Fixture, answer: Answer, builder: ConsumerBuilder) -> (Consumer, u64) {
+    let mut producer = fixture.producer_with(&[(1, "Oslo"), (2, "Lima")]).await;
+    drop(job(fixture).start().await.unwrap());
+    grow(&mut producer, 1).await;
+    let is_blob = |request: &str| request.contains("/deltas/") || request.contains("/snapshots/");
+    fixture.store.script(move |request| if is_blob(request) { answer } else { Answer::Normal });
+    let begun = Instant::now();
+    (builder.start().await.unwrap(), begun.elapsed().as_secs())
+}
+
+/// A restart used to wait for one second in all. A job that then exited cancelled the download, in each of its runs.
+#[tokio::test(start_paused = true)]
+async fn a_restart_waits_for_a_download_that_makes_progress_semantics_24() {
+    for (answer, expected) in [
+        (SLOW, (2, 10)),
+        (Answer::Trickle(2 * SECOND), (1, 30)),
+        (Answer::Delay(2 * SECOND), (2, 2)),
+        (Answer::Delay(20 * SECOND), (1, 4)),
+    ] {
+        let fixture = Fixture::new();
+        let (consumer, seconds) = restart(&fixture, answer, job(&fixture)).await;
+        assert_eq!((consumer.read().version().0, seconds), expected, "{answer:?}");
+        sleep(60 * SECOND).await;
+        assert_eq!(consumer.read().version().0, 2, "the download went on: {answer:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_restart_serves_the_recorded_version_if_the_download_fails_semantics_24() {
+    for answer in [Answer::Fail, Answer::NotFound, Answer::Hang] {
+        let fixture = Fixture::new();
+        let (consumer, seconds) = restart(&fixture, answer, job(&fixture)).await;
+        assert_eq!(consumer.read().version().0, 1);
+        assert!(seconds <= 4, "{answer:?}: {seconds} s");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_settings_of_the_program_limit_a_restart_semantics_24() {
+    type Configure = fn(ConsumerBuilder) -> ConsumerBuilder;
+    let cases: [(Configure, _); 7] = [
+        (|job| job.wait(Wait::AtMost(5 * SECOND)), (1, 5)),
+        (|job| job.wait(Wait::AtMost(Duration::MAX)), (2, 10)),
+        (|job| job.wait(Wait::Never), (1, 1)),
+        (|job| job.wait(Wait::Never).waits_for_download(), (2, 10)),
+        (|job| job.first_refresh(2 * SECOND), (1, 2)),
+        (|job| job.pinned(hollowcast::Version(1)), (1, 0)),
+        (|job| job.accept(|_, new| if new.len() > 2 { Err("too many".into()) } else { Ok(()) }), (1, 10)),
+    ];
+    for (number, (configure, expected)) in cases.into_iter().enumerate() {
+        let fixture = Fixture::new();
+        let (consumer, seconds) = restart(&fixture, SLOW, configure(job(&fixture))).await;
+        assert_eq!((consumer.read().version().0, seconds), expected, "case {number}");
+    }
+}
+
+mod busy {
+    use super::*;
+
+    /// Adds about 300 kB that cannot be compressed.
+    async fn add_noise(producer: &mut Producer) {
+        let first = 1000 * producer.version().0 as u32;
+        let name = |id: u32| {
+            (0..40_u32).fold(String::new(), |mut name, part| {
+                write!(name, "{:x}", xxh3_64(&(40 * id + part).to_le_bytes())).unwrap();
+                name
+            })
+        };
+        let cycle = producer.incremental(|writer| {
+            (first..first + 1000).try_for_each(|id| upsert(writer, &[(id, &name(id))]))
+        });
+        published(cycle.await);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_next_run_continues_an_unfinished_download_semantics_24() {
+        let fixture = Fixture::new();
+        let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
+        add_noise(&mut producer).await;
+        drop(job(&fixture).start().await.unwrap());
+        for _ in 3..=5 {
+            add_noise(&mut producer).await;
+        }
+        fixture.store.answer("deltas/00000000000000000004-", Answer::Hang);
+        fixture.store.fetched_bytes();
+        assert_eq!(job(&fixture).start().await.unwrap().read().version().0, 2);
+        let of_two_deltas = fixture.store.fetched_bytes();
+
+        fixture.store.recover();
+        assert_eq!(cities(&job(&fixture).start().await.unwrap().read()), cities(producer.state()));
+        let rest = fixture.store.fetched_bytes();
+        assert!(rest < of_two_deltas, "{rest} bytes after {of_two_deltas}");
+    }
+
+    /// No background task of these jobs ever runs, so each version used to add files, and a step to each later start.
+    #[tokio::test(start_paused = true)]
+    async fn a_host_of_short_jobs_does_not_accumulate_files_semantics_24() {
+        for name in ["", "cron"] {
+            let fixture = Fixture::new();
+            let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
+            let mut files = Vec::new();
+            for _ in 0..100 {
+                grow(&mut producer, 1).await;
+                let consumer = job(&fixture).name(name).start().await.unwrap();
+                assert_eq!(cities(&consumer.read()), cities(producer.state()));
+                consumer.leave().await;
+                drop(consumer);
+                // The runtime frees the states of the aborted tasks.
+                tokio::task::yield_now().await;
+                files.push(fs::read_dir(fixture.folder.path().join("segments")).unwrap().count());
+            }
+            let (early, late) = files.split_at(50);
+            assert!(*late.iter().max().unwrap() <= early.iter().max().unwrap() + 10, "{name:?}: {files:?}");
+            fixture.store.answer("", Answer::Fail);
+            assert_eq!(
+                cities(&job(&fixture).name(name).start().await.unwrap().read()),
+                cities(producer.state())
+            );
+        }
+    }
+}
