@@ -176,6 +176,11 @@ impl Segment {
         mapped.file.metadata().is_ok_and(|found| self.is_mapped_from(&found))
     }
 
+    /// Tells whether the file was found to have lost its hash. Reads no byte of it.
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.file().is_some_and(|file| file.is_damaged())
+    }
+
     /// Tells whether `file` is the mapped one, and unchanged.
     pub(crate) fn is_mapped_from(&self, file: &Metadata) -> bool {
         matches!(&self.memory, Memory::File(_, stamp) if *stamp == Stamp::of(file))

@@ -3,7 +3,7 @@
 use std::fs::{self, File, Metadata};
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use tempfile::{NamedTempFile, PathPersistError};
 
@@ -46,6 +46,7 @@ struct Inner {
     /// Whether sections are named by their digests.
     is_signed: bool,
     mappings: Mappings,
+    first_damaged_file: OnceLock<PathBuf>,
 }
 
 impl StateDirectory {
@@ -132,6 +133,7 @@ impl StateDirectory {
             file_system_bytes,
             is_signed,
             mappings: Mappings::default(),
+            first_damaged_file: OnceLock::new(),
         }))
     }
 
@@ -169,8 +171,8 @@ impl StateDirectory {
         Ok(eviction::sections(self)?.iter().map(|section| section.length).sum::<u64>() + self.signed_bytes())
     }
 
-    /// Maps the sealed section `name`, and marks it as used. Returns `None` if it has to be fetched, or verified with
-    /// [`StateDirectory::find_unsealed`].
+    /// Maps and hashes the sealed section `name`, and marks it as used. Returns `None` if it has to be fetched, or
+    /// verified with [`StateDirectory::find_unsealed`].
     ///
     /// Removes the section if its bytes are damaged.
     ///
@@ -182,9 +184,8 @@ impl StateDirectory {
         if seal.section != *name || seal.verifier != VERIFIER_VERSION {
             return Ok(None);
         }
-        let is_trusted = metadata.len() == name.length && seal == Seal::of(*name, &metadata, &self.0.boot);
-        let Some(segment) = self.map(*name, file, &metadata, is_trusted)? else { return Ok(None) };
-        if is_trusted {
+        let Some(segment) = self.map(*name, file, &metadata)? else { return Ok(None) };
+        if seal == Seal::of(*name, &metadata, &self.0.boot) {
             self.mark_as_used(*name);
         } else {
             PendingSeal::of_file(self.clone(), *name, metadata).seal_if_possible();
@@ -199,7 +200,7 @@ impl StateDirectory {
     /// As [`StateDirectory::find`].
     pub fn find_unsealed(&self, name: &SectionName) -> Result<Option<UnsealedSection>, CacheError> {
         let Some((file, metadata)) = self.open_section(*name)? else { return Ok(None) };
-        let segment = self.map(*name, file, &metadata, false)?;
+        let segment = self.map(*name, file, &metadata)?;
         Ok(segment.map(|segment| self.unsealed(*name, segment, metadata)))
     }
 
@@ -227,7 +228,7 @@ impl StateDirectory {
         let segment = Segment::mapped(file)?;
         let name = name.unwrap_or_else(|| self.name_of(segment.section_bytes()));
         debug_assert_eq!(name, self.name_of(segment.section_bytes()), "the caller has verified the bytes");
-        self.0.mappings.add(name, &segment);
+        self.note_mapped(name, &segment);
         let target = self.segment_path(name);
         if let Err(PathPersistError { path, .. }) = path.persist_noclobber(&target) {
             // Another process was first. Its file is used, so that the host has the section once, on disk and in memory.
@@ -258,26 +259,25 @@ impl StateDirectory {
         Ok(if_usable("open", &path, opened)?.flatten())
     }
 
-    /// Maps the file of a section. Unless it is trusted, its content hash is verified; a damaged file is removed.
-    fn map(
-        &self,
-        name: SectionName,
-        file: File,
-        metadata: &Metadata,
-        is_trusted: bool,
-    ) -> Result<Option<Segment>, CacheError> {
+    /// Maps the file of a section, and verifies its content hash. A damaged file is removed.
+    fn map(&self, name: SectionName, file: File, metadata: &Metadata) -> Result<Option<Segment>, CacheError> {
         open_files::admit(&file, &self.segment_path(name))?;
         match Segment::mapped(file) {
-            Ok(segment) if is_trusted || self.name_of(segment.section_bytes()) == name => {
-                self.0.mappings.add(name, &segment);
-                return Ok(Some(segment));
+            Ok(segment) if segment.file().is_some_and(|file| self.has_hash(name, file)) => {
+                self.note_mapped(name, &segment);
+                Ok(Some(segment))
             }
-            Err(error) if error.kind() != ErrorKind::Corrupt => return Err(error.into()),
-            _ => tracing::warn!(section = %name, "removing a damaged section"),
+            Err(error) if error.kind() != ErrorKind::Corrupt => Err(error.into()),
+            _ => self.remove_damaged(name, metadata).map(|()| None),
         }
-        let path = self.segment_path(name);
-        if_usable("remove", &path, temporary::remove_same(&path, metadata))?;
-        Ok(None)
+    }
+
+    /// Notes a new mapping, whose bytes were hashed just now.
+    fn note_mapped(&self, name: SectionName, segment: &Segment) {
+        if let Some(file) = segment.file() {
+            file.note_hashed(name.hash, self.0.environment.clock.monotonic());
+        }
+        self.0.mappings.add(name, segment);
     }
 
     /// Tells whether a process of the host has verified the content that `name` stands for.
@@ -333,6 +333,15 @@ impl StateDirectory {
 
     pub(super) fn mappings(&self) -> &Mappings {
         &self.0.mappings
+    }
+
+    /// Returns the first file that was found to be damaged since the directory was opened.
+    pub(super) fn first_damaged_file(&self) -> Option<&PathBuf> {
+        self.0.first_damaged_file.get()
+    }
+
+    pub(super) fn note_damaged_file(&self, path: &Path) {
+        self.0.first_damaged_file.get_or_init(|| path.to_owned());
     }
 
     pub(super) fn budget(&self) -> &Budget {

@@ -3,10 +3,10 @@
 //! A [`StateDirectory`] names sections by their content. A consumer that restarts needs no network, and the processes of a host share one copy on
 //! disk and in the page cache.
 //!
-//! A section is written to `tmp/` and moved to `segments/` when it is complete. When the state that it belongs to has been verified, the section is
-//! **sealed**: the seal names the verified file and the boot of the host. Until the next boot, [`StateDirectory::find`] maps a sealed section without
-//! reading it. After that, or if the file was copied, `find` verifies the content hash again. [`StateDirectory::find_unsealed`] returns sections
-//! without a valid seal, for the caller to verify them.
+//! A section is written to `tmp/` and moved to `segments/` when it is complete. When the state that it belongs to has
+//! been verified, the section is **sealed**, so that no process has to check its structure and its fingerprint again.
+//! [`StateDirectory::find`] returns sealed sections, and [`StateDirectory::find_unsealed`] returns the others for the
+//! caller to verify. Both hash the file first, because a seal cannot tell whether the disk has damaged it since.
 //!
 //! [`SegmentStore`] is the interface for the rest of the library: a state directory, or the heap. [`ServedState`] describes the last served state
 //! of a dataset by its sections. A `Spool` keeps temporary records of a producer out of its memory.
@@ -32,6 +32,7 @@
 //! Other programs must not write to the directory: they could change mapped bytes.
 
 mod check_note;
+mod damage;
 mod derived;
 mod directory;
 mod error;
@@ -56,6 +57,7 @@ mod temporary;
 mod writer;
 
 pub(crate) use check_note::{CheckFile, CheckProgress};
+pub(crate) use damage::{DueFiles, is_damage};
 pub(crate) use derived::{packing_recipe, unpacking_recipe};
 pub use directory::StateDirectory;
 pub use error::CacheError;

@@ -1,4 +1,4 @@
-//! Seals: they tell that a file was verified, and that it is still the same file.
+//! Seals: they tell that the content of a section was verified.
 //!
 //! | line | meaning |
 //! |---|---|
@@ -19,7 +19,8 @@ pub const VERIFIER_VERSION: u32 = 1;
 
 /// The seal of a section, stored as five lines of text.
 ///
-/// It is valid for one file until the host restarts: after a power failure, bytes that were not on disk yet can be zero.
+/// The file and the boot are only written for releases up to 0.2.3, which may share the directory. They skip the hash of
+/// a file as long as both are unchanged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Seal {
     /// The verified section.
@@ -68,7 +69,7 @@ impl fmt::Display for Seal {
     }
 }
 
-/// Identifies the current boot of the host. If the operating system has no such id, each process uses a random one and trusts only its own seals.
+/// Identifies the current boot of the host. If the operating system has no such id, each process uses a random id.
 pub(super) fn boot_name(random: u64) -> String {
     let boot_id = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
     match boot_id.trim() {

@@ -117,17 +117,6 @@ impl SegmentStore {
         Ok(unsealed.map(|(segment, seal)| (segment, Some(seal))))
     }
 
-    /// Hashes a mapped section again, and tells whether it is still `name`. If not, its file is removed.
-    pub(crate) fn verify_hash(&self, name: SectionName, segment: &Segment) -> bool {
-        let Some(directory) = &self.directory else { return true };
-        let is_right = directory.name_of(segment.section_bytes()) == name;
-        if !is_right {
-            // This keeps a good file that another process has put in its place.
-            let _ = directory.find_unsealed(&name);
-        }
-        is_right
-    }
-
     /// Returns the store for a patches section of `length` bytes, which is needed only until it is expanded.
     pub(crate) fn for_patches(&self, length: u64) -> Self {
         if length <= SMALL_PATCHES_BYTES { Self::heap() } else { self.clone() }

@@ -222,7 +222,10 @@ impl Follower {
         if refreshed.is_ok() {
             self.find_manifest().await;
         }
-        refreshed
+        match refreshed {
+            Err(error) if self.loaded.is_none() => Err(self.loader.segments().explain_failed_start(error)),
+            refreshed => refreshed,
+        }
     }
 
     /// Fetches the manifest of a state that a restart has found, if a listener needs it, or if an older release

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use rayon::prelude::*;
+
 use super::blob::{Blob, BlobError};
 use super::fetch::fetch_sections;
 use super::transfer::RemoteBlob;
@@ -29,7 +31,7 @@ impl Blob {
             Err(error) => return Ok(Err(error)),
         };
         let pending = self.pending(state, &step);
-        let found = pending.iter().map(|(patches, table, _)| Expansion::find(table, patches, segments));
+        let found = pending.par_iter().map(|(patches, table, _)| Expansion::find(table, patches, segments));
         let found = found.collect::<Result<Vec<_>, _>>()?;
         if found.iter().any(Option::is_some) {
             let mut trial = state.clone();

@@ -3,6 +3,8 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use rayon::prelude::*;
+
 use super::blob::Blob;
 use super::partial::{is_wide, part_of};
 use super::transfer::{RemoteBlob, Requests, SectionSink};
@@ -11,7 +13,6 @@ use crate::error::Result;
 use crate::format::{BlobHeader, BlobReference, SectionEntry, SectionId, SectionKind};
 use crate::identifiers::TypeId;
 use crate::schema::TypeFilter;
-use crate::segment::Segment;
 use crate::state::Section;
 use crate::store::{Dataset, ObjectName};
 use crate::workers;
@@ -99,8 +100,13 @@ async fn fetch_if_room(
 ) -> Result<FetchedSections> {
     let directory = segments.clone();
     let search = move || {
-        let found = wanted.into_iter().map(|entry| Ok((entry, find(&directory, &entry)?)));
-        let found = found.collect::<Result<Vec<_>>>()?;
+        let find = |entry: SectionEntry| Ok((entry, directory.find_sealed_or_not(&name_of(&entry))?));
+        // Finding a section hashes it.
+        let found: Result<Vec<_>> = match directory.reusable() {
+            Some(_) => wanted.into_par_iter().map(find).collect(),
+            None => wanted.into_iter().map(find).collect(),
+        };
+        let found = found?;
         if let Some(directory) = directory.state_directory() {
             let missing = found.iter().filter(|(_, segment)| segment.is_none());
             directory.expect_room(missing.map(|(entry, _)| room(entry)).fold(0, u64::saturating_add))?;
@@ -126,16 +132,6 @@ async fn fetch_if_room(
     }
     let fetched_bytes = missing.iter().map(|entry| entry.stored_length).sum();
     Ok(FetchedSections { sections, seals, fetched_bytes })
-}
-
-/// Finds a section in the state directory. Returns a seal with it if the section has not been verified.
-fn find(segments: &SegmentStore, entry: &SectionEntry) -> Result<Option<(Segment, Option<PendingSeal>)>> {
-    let (name, is_packed) = (name_of(entry), entry.unpacked_length.is_some());
-    Ok(match segments.find_sealed_or_not(&name)? {
-        // Damage that is found while the rows are unpacked would be blamed on the blob.
-        Some((sealed, None)) if is_packed && !segments.verify_hash(name, &sealed) => None,
-        found => found,
-    })
 }
 
 /// Returns the sections of the types that `filter` has. Of a partial type, these are the ones that overlap its part.

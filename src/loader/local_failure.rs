@@ -1,4 +1,6 @@
-//! The limits of this host while it loads a version. No route is to blame for them.
+//! The limits and the damaged files of this host while it loads a version. No route is to blame for them.
+
+use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -6,13 +8,36 @@ use futures::future::BoxFuture;
 use super::expansion::expanded_bytes;
 use super::fetch::{first_length, wanted_sections};
 use super::partial::part_of;
+use super::refused_blobs::RefusedBlobs;
 use super::transfer::{RemoteBlob, TransferError};
-use super::{Loaded, Route, VersionLoader};
-use crate::cache::{CacheError, is_at_process_limit, is_shortage};
+use super::{Blob, LoadError, Loaded, Route, VersionLoader};
+use crate::cache::{CacheError, SegmentStore, is_at_process_limit, is_shortage};
 use crate::error::Error;
 use crate::format::{FormatError, Manifest};
 use crate::identifiers::Version;
 use crate::part::Part;
+use crate::state::State;
+
+/// All that a route has read when it comes to a wrong result.
+pub(super) struct Suspects<'a> {
+    pub(super) start: Option<&'a State>,
+    pub(super) blobs: &'a [Blob],
+    pub(super) segments: &'a SegmentStore,
+}
+
+impl Suspects<'_> {
+    /// Refuses the `blamed` blobs and returns their `error`, unless a file of this host is damaged (keeps semantics 24).
+    pub(super) fn blame(&self, blamed: &[Blob], error: LoadError, refused_blobs: &RefusedBlobs) -> Error {
+        let of_start = self.start.map_or(Ok(()), |state| state.recheck(self.segments));
+        let sections = self.blobs.iter().flat_map(|blob| blob.fetched.sections.values());
+        let of_blobs = self.segments.recheck(sections.map(|section| &**section.segment()), Duration::ZERO);
+        if let Err(damage) = of_start.and(of_blobs) {
+            return damage.into();
+        }
+        blamed.iter().for_each(|blob| refused_blobs.add(&blob.name));
+        error.into()
+    }
+}
 
 /// Tells whether the state directory, the memory or a limit of the process has failed, and not the store or a blob.
 pub(super) fn is_local(error: &Error) -> bool {

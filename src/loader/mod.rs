@@ -54,14 +54,14 @@ pub use version_name::VersionName;
 
 use failed_routes::FailedRoutes;
 use fetch::{fetch_blob, first_length};
-use local_failure::{is_local, needs_extra_room};
+use local_failure::{Suspects, is_local, needs_extra_room};
 use partial::sums_of;
 use plan::plan;
 use refused_blobs::RefusedBlobs;
 use transfer::{DownloadLimits, READ_AHEAD_LENGTH, Requests, TransferOptions};
 
 use crate::announce::Announcement;
-use crate::cache::{CacheError, Memory, SegmentStore, StateDirectoryOptions, is_shortage};
+use crate::cache::{CacheError, Memory, SegmentStore, StateDirectoryOptions, is_damage, is_shortage};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::{BlobReference, MAX_MANIFEST_LENGTH, Manifest, ManifestReference};
 use crate::identifiers::{DatasetId, Fingerprint, Version};
@@ -329,13 +329,37 @@ impl VersionLoader {
     /// Loads the version `target`, which `entry` contains. Starts from `current` if that needs fewer bytes and it has the same types.
     ///
     /// Without a current state, a state that the host has recorded for this version is used. Otherwise, the routes are tried in the order of their bytes.
-    /// Damaged blobs are not fetched again for a while (keeps semantics 16, 17, 19).
+    /// Damaged blobs are not fetched again for a while (keeps semantics 16, 17, 19). If a route fails because a file of
+    /// this host is damaged, the version is loaded without the current state instead (keeps semantics 24).
     ///
     /// # Errors
     /// The error of the last route if all fail. The error of a missing or damaged object is returned only if no route failed for another reason.
     /// A failure of this host, such as a full disk, is returned at once, because no route is to blame. But if a route that does not fit leads
     /// through other versions, those that leave some of them out are tried first, and then one delta at a time.
     pub async fn move_to(
+        &self,
+        current: Option<&Loaded>,
+        entry: &LogEntry,
+        target: &ManifestReference,
+    ) -> Result<Moved> {
+        let mut current = current.filter(|loaded| !loaded.state.has_wrong_rows());
+        // A failing disk may damage each download, so there is only one more try.
+        let mut may_try_again = true;
+        loop {
+            match self.move_by_any_route(current, entry, target).await {
+                Err(error) if may_try_again && is_damage(&error) => {
+                    with_version(
+                        target.version.0,
+                        || tracing::warn!(%error, "loading version {} anew", target.version),
+                    );
+                    (current, may_try_again) = (None, false);
+                }
+                moved => return moved,
+            }
+        }
+    }
+
+    async fn move_by_any_route(
         &self,
         current: Option<&Loaded>,
         entry: &LogEntry,
@@ -451,23 +475,24 @@ impl VersionLoader {
         target: &ManifestReference,
     ) -> Result<Loaded> {
         let start = start.map(|loaded| Arc::clone(&loaded.state));
-        let (expected, object) = (Arc::clone(manifest), target.name().to_string());
+        let (expected, reference) = (Arc::clone(manifest), *target);
         let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
         let (checks_parts, indexer) = (self.checks_parts, self.indexer.clone());
         let omits_plain_rows = self.compacts_without_plain_rows(manifest.has_packed_snapshots());
         let state = workers::run(move || {
-            let state = build(start, &blobs, &refused_blobs, &segments, indexer.as_ref())?;
+            let state = build(start.as_deref(), &blobs, &refused_blobs, &segments, indexer.as_ref())?;
             let state = state.omitting_plain_rows(omits_plain_rows);
-            if let Err(error) = check(&state, &expected, object, checks_parts) {
+            if let Err(error) = check(&state, &expected, reference.name().to_string(), checks_parts) {
                 // Any of the blobs may be the wrong one.
-                blobs.iter().for_each(|blob| refused_blobs.add(&blob.name));
-                return Err(error.into());
+                let suspects = Suspects { start: start.as_deref(), blobs: &blobs, segments: &segments };
+                return Err(suspects.blame(&blobs, error, &refused_blobs));
             }
             blobs.into_iter().filter(|_| checks_parts).for_each(|blob| blob.seal(&state));
-            Ok::<_, Error>(Arc::new(state.with_unfilled_list(Some(unfilled_of(&expected)))))
+            let state = state.with_unfilled_list(Some(unfilled_of(&expected)));
+            Ok::<_, Error>(Arc::new(state))
         });
         let (state, manifest) = (state.await?, Some(Arc::clone(manifest)));
-        Ok(Loaded { state, reference: *target, manifest })
+        Ok(Loaded { state, reference, manifest })
     }
 
     /// The limits for the blobs that are fetched together.
@@ -520,18 +545,18 @@ fn may_descend(manifest: &Manifest, ancestor: &ManifestReference) -> bool {
 
 /// Applies deltas to `start`, or to the snapshot that comes first. Refuses the blob that does not fit.
 fn build(
-    start: Option<Arc<State>>,
+    start: Option<&State>,
     blobs: &[Blob],
     refused_blobs: &RefusedBlobs,
     segments: &SegmentStore,
     indexer: Option<&Indexer>,
 ) -> Result<State> {
     let refuse = |blob: &Blob, source: BlobError| {
-        refused_blobs.add(&blob.name);
-        LoadError::Blob { object: blob.name.clone(), source }
+        let error = LoadError::Blob { object: blob.name.clone(), source };
+        Suspects { start, blobs, segments }.blame(std::slice::from_ref(blob), error, refused_blobs)
     };
     let (mut state, deltas) = match (start, blobs) {
-        (Some(state), deltas) => (State::clone(&state), deltas),
+        (Some(state), deltas) => (state.clone(), deltas),
         (None, [snapshot, deltas @ ..]) => {
             let whole = snapshot.open(indexer, segments).map_err(|error| refuse(snapshot, error))?;
             (snapshot.open_parts(whole, segments)?.map_err(|error| refuse(snapshot, error))?, deltas)

@@ -55,6 +55,9 @@ impl VersionLoader {
         };
         let state = State::reopen(served, &self.filter, |names| names.par_iter().map(find).collect())?;
         let mut state = state.omitting_plain_rows(self.compacts_without_plain_rows(has_packed_snapshots));
+        if forms != NeededForms::Plain {
+            state.release_hashed_rows(&self.segments);
+        }
         let seals = missing_seals.into_inner().unwrap_or_else(PoisonError::into_inner);
         if let Some(snapshot) = snapshot.filter(|_| !seals.is_empty()) {
             state = state.with_resumed_check(&snapshot, seals, &self.segments);

@@ -96,7 +96,13 @@ impl VersionLoader {
                 fetched_bytes += blob.fetched.fetched_bytes;
                 let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
                 let next = workers::run(move || {
-                    let next = build(state, std::slice::from_ref(&blob), &refused_blobs, &segments, None)?;
+                    let next = build(
+                        state.as_deref(),
+                        std::slice::from_ref(&blob),
+                        &refused_blobs,
+                        &segments,
+                        None,
+                    )?;
                     let next = next.omitting_plain_rows(omits_plain_rows);
                     // A restart needs the seals. It finds no record of the state unless that matches the manifest in the end.
                     blob.seal(&next);

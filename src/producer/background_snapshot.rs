@@ -60,7 +60,13 @@ impl Producer {
         let task = tokio::spawn(async move {
             // Compressing a section can take seconds, for which cycles must not wait.
             let threads = workers::OwnThreads::beside_pool(loaded.state.disk_bytes());
-            tasks::catch("snapshot", threads.scope(Box::pin(builder.build_of(&loaded, None)))).await?
+            let build = async {
+                // If a file is damaged, the next cycle restores the newest version.
+                let (state, segments) = (Arc::clone(&loaded.state), builder.loader.segments().clone());
+                workers::run(move || state.recheck(&segments)).await?;
+                builder.build_of(&loaded, None).await
+            };
+            tasks::catch("snapshot", threads.scope(Box::pin(build))).await?
         });
         self.background_snapshot.0 = Some(AbortOnDropHandle::new(task));
     }

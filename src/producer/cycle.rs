@@ -9,7 +9,7 @@ use super::newest::Baseline;
 use super::omitted_columns::OmittedColumns;
 use super::prepare::Preparation;
 use super::rollback::RestoredContent;
-use super::snapshot_policy::weight;
+use super::snapshot_policy::{SnapshotDue, weight};
 use super::validate::{PinnedComparison, Validator, Verdict, judge, judge_unchanged};
 use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
@@ -58,7 +58,8 @@ impl Producer {
     ///
     /// # Errors
     /// - `Invalid` if a record, the schema, or a validator is the reason.
-    /// - `Conflict` if another version was published meanwhile. Run the cycle again.
+    /// - `Conflict` if another version was published meanwhile, or the cycle has met a damaged file in the state
+    ///   directory. Run the cycle again.
     /// - `Fenced` if another producer owns the dataset.
     /// - `Unavailable` if the store does not answer. If this happens while the log entry is created, the version may have been published. The
     ///   next cycle finds out.
@@ -154,6 +155,8 @@ impl Producer {
     ) -> Result<CycleOutcome> {
         ensure_storable("the message", &options.message)?;
         self.refresh().await?;
+        let has_snapshot = self.snapshot_due(options.snapshot).0 == SnapshotDue::Always;
+        self.recheck_before_cycle(kind == CycleKind::Full || has_snapshot).await?;
         if kind == CycleKind::Full {
             self.use_plain_rows().await?;
         }
@@ -218,6 +221,8 @@ impl Producer {
             };
             let (prepared, rules) = join(workers::run(move || preparation.run(records)), rules).await;
             rules?;
+            let encoded = prepared.as_ref().map(|found| found.as_ref().map(|(prepared, _)| prepared));
+            self.recheck_after_encoding(encoded).await?;
             let Some((prepared, changes)) = prepared? else {
                 return self.confirm_unchanged(kind).await;
             };

@@ -56,6 +56,7 @@ mod omitted_columns;
 mod packed_warning;
 mod prepare;
 mod publish;
+mod recheck;
 mod remembered;
 mod republish;
 mod rollback;
@@ -116,6 +117,7 @@ use crate::tasks::log_fields::with_version;
 use background_snapshot::BackgroundSnapshot;
 use builder::Settings;
 use newest::Newest;
+use recheck::Rechecked;
 use tracker::CycleTracker;
 
 /// Publishes versions of a dataset, which it owns until another producer claims the dataset.
@@ -135,6 +137,7 @@ pub struct Producer {
     known_pin: Option<Version>,
     background_snapshot: BackgroundSnapshot,
     purger: Box<Purger>,
+    rechecked: Rechecked,
 }
 
 impl Producer {
@@ -193,7 +196,7 @@ impl Producer {
     /// Moves to the newest version (keeps semantics 9).
     ///
     /// The next cycle does this itself where it is necessary, such as after a conflict. An idle producer can call it from time to time,
-    /// so that the rows of deleted versions leave its state directory.
+    /// so that the rows of deleted versions leave its state directory, and damaged files are downloaded again.
     ///
     /// # Errors
     /// `Fenced` if another producer has claimed the dataset; otherwise the reason why the newest version cannot be read.
@@ -208,6 +211,7 @@ impl Producer {
                     "{dataset} was replaced, as by a restore from a backup; its newest version is {newest}"
                 ); });
             }
+            self.recheck_old_files().await;
             let (loaded, tail) = (self.newest.loaded(), self.log.tail());
             let restored =
                 newest::restore(&self.settings, &self.loader, loaded.as_ref(), tail, &self.ownership, entry);

@@ -79,7 +79,7 @@ impl From<Loaded> for Newest {
 }
 
 impl Newest {
-    /// Returns the version if it is in memory, and none of its packed files is known to be damaged.
+    /// Returns the version if it is in memory, and none of its files is known to be damaged.
     pub(super) fn loaded(&self) -> Option<Loaded> {
         let reference = self.reference.filter(|_| !self.is_unreadable && !self.state.has_wrong_rows())?;
         Some(Loaded { state: Arc::clone(&self.state), reference, manifest: self.manifest.clone() })

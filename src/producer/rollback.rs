@@ -58,6 +58,7 @@ impl Producer {
     async fn run_rollback(&mut self, version: Version, options: CycleOptions) -> Result<CycleOutcome> {
         ensure_storable("the message", &options.message)?;
         self.refresh().await?;
+        self.recheck_before_cycle(true).await?;
         let chain = Chain::at(self.log.dataset(), (*self.entry).clone());
         chain.ensure_loadable(version).await?;
         let old = self.loader.load(&chain, Some(version), self.newest.loaded().as_ref()).await?;

@@ -11,6 +11,7 @@ use super::Producer;
 use super::background_snapshot::BackgroundSnapshot;
 use super::builder::Settings;
 use super::newest::{self, Newest};
+use super::recheck::Rechecked;
 use super::tracker::CycleTracker;
 use crate::announce::{AnnouncementWatcher, HintWriter, PollOptions, StoreWatcher};
 use crate::environment::{Backoff, Environment};
@@ -216,6 +217,7 @@ impl Standby {
             known_pin: None,
             background_snapshot: BackgroundSnapshot::default(),
             purger,
+            rechecked: Rechecked::Nothing,
         })
     }
 }
@@ -296,7 +298,7 @@ async fn load_newest(loader: &VersionLoader, tail: &mut Tail, loaded: &mut Optio
         *loaded = None;
     }
     let Some(latest) = entry.latest else { return Ok(()) };
-    if loaded.as_ref().is_none_or(|loaded| loaded.reference != latest) {
+    if loaded.as_ref().is_none_or(|loaded| loaded.reference != latest || loaded.state.has_wrong_rows()) {
         *loaded = Some(loader.move_to(loaded.as_ref(), &entry, &latest).await?.loaded);
     }
     Ok(())

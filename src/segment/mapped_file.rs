@@ -1,15 +1,20 @@
 //! The file of a segment, and its pages in the page cache.
 
-use std::fs::File;
+use std::fs::{File, Metadata};
+use std::io;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::time::Duration;
 
+use arc_swap::ArcSwapOption;
 use memmap2::{Advice, Mmap};
+
+use crate::identifiers::ContentHash;
 
 /// The number of mapped files in this process.
 static COUNT: AtomicU64 = AtomicU64::new(0);
 
-/// A mapped file. All its methods are hints to the system: they change no byte, and cannot fail.
+/// A mapped file, and what the process knows about it. None of its methods changes a byte.
 pub(crate) struct MappedFile {
     pub(super) map: Mmap,
     /// Stays open because closing it would release its shared lock.
@@ -19,18 +24,61 @@ pub(crate) struct MappedFile {
     is_random: AtomicBool,
     /// Whether a reader in another process needs the file, although no state has it.
     pub(crate) is_lent: AtomicBool,
+    /// The hash that the file had when it was last hashed, and that time on the monotonic clock. A lock might be held
+    /// during a fork.
+    last_hashed: ArcSwapOption<(ContentHash, Duration)>,
+    is_damaged: AtomicBool,
 }
 
 impl MappedFile {
     pub(super) fn new(map: Mmap, file: File) -> Self {
-        let (is_flushed, is_random, is_lent) = Default::default();
+        let (is_flushed, is_random, is_lent, last_hashed, is_damaged) = Default::default();
         COUNT.fetch_add(1, Relaxed);
-        Self { map, file, is_flushed, is_random, is_lent }
+        Self { map, file, is_flushed, is_random, is_lent, last_hashed, is_damaged }
     }
 
     /// Returns the number of mapped files in this process.
     pub(crate) fn count() -> u64 {
         COUNT.load(Relaxed)
+    }
+
+    pub(crate) fn metadata(&self) -> io::Result<Metadata> {
+        self.file.metadata()
+    }
+
+    pub(crate) fn last_hashed(&self) -> Option<(ContentHash, Duration)> {
+        self.last_hashed.load().as_deref().copied()
+    }
+
+    pub(crate) fn note_hashed(&self, hash: ContentHash, now: Duration) {
+        self.last_hashed.store(Some((hash, now).into()));
+    }
+
+    /// Tells whether the file was found to have lost its hash.
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.is_damaged.load(Relaxed)
+    }
+
+    pub(crate) fn mark_as_damaged(&self) {
+        self.is_damaged.store(true, Relaxed);
+    }
+
+    /// Passes all bytes to `read`. If the file was released, it is released again afterwards.
+    ///
+    /// Returns `None` if the file has another length now. Reading a file that was truncated would end the process.
+    pub(crate) fn read_once<R>(&self, read: impl FnOnce(&[u8]) -> R) -> Option<R> {
+        self.metadata().ok().filter(|found| found.len() == self.map.len() as u64)?;
+        let was_released = self.is_random.load(Relaxed);
+        self.read_ahead();
+        // Unlike a page fault, this reports a sector that the disk cannot read.
+        if super::system::populate(&self.map).is_err_and(|error| is_unreadable(&error)) {
+            return None;
+        }
+        let result = read(&self.map);
+        if was_released {
+            self.release();
+        }
+        Some(result)
     }
 
     /// Removes the pages from memory, except those that another mapping uses. The first call waits for the disk.
@@ -57,6 +105,11 @@ impl Drop for MappedFile {
     fn drop(&mut self) {
         COUNT.fetch_sub(1, Relaxed);
     }
+}
+
+/// Tells whether populating a mapping has failed where a page fault would have raised `SIGBUS`.
+fn is_unreadable(error: &io::Error) -> bool {
+    rustix::io::Errno::from_io_error(error) == Some(rustix::io::Errno::FAULT)
 }
 
 /// Removes the pages of `file` that no process has mapped from the page cache. Pages that are not on the disk yet would stay.

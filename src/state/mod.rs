@@ -38,6 +38,7 @@ mod partial;
 mod per_schema;
 mod plain_reads;
 mod range_sums;
+mod recheck;
 mod records;
 mod reference;
 mod replay;

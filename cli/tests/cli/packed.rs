@@ -125,7 +125,7 @@ fn a_restart_names_the_packed_rows_that_it_cannot_open() {
         let path = entry.unwrap().path();
         if fs::read(&path).unwrap().get(8..20) == Some(&head[..]) {
             fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
-            // Damage by the disk changes no date, so the seal stays valid.
+            // Damage by the disk changes no date.
             let file = File::options().write(true).open(path).unwrap();
             let modified = file.metadata().unwrap().modified().unwrap();
             file.write_all_at(&[99], 16).unwrap();
@@ -134,7 +134,7 @@ fn a_restart_names_the_packed_rows_that_it_cannot_open() {
     }
     let mut serve = command(&sandbox, "serve", &state, "true");
     crate::support::service::Service::spawn(&sandbox, "serve", serve.arg("--listen=127.0.0.1:0"))
-        .logs("the packed rows of a recorded state are damaged");
+        .logs("removing a damaged section");
 }
 
 #[cfg(feature = "services")]

@@ -1,4 +1,4 @@
-//! Sections with a valid seal are trusted, others are verified again. Keeps semantics 19.
+//! Sections are hashed whenever they are opened, and those without a seal are verified again. Keeps semantics 19 and 24.
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::{FileExt, PermissionsExt};
@@ -40,16 +40,49 @@ fn a_section_that_was_changed_after_its_seal_is_removed() {
 }
 
 #[test]
-fn a_valid_seal_is_trusted_without_reading_the_section() {
+fn a_valid_seal_does_not_hide_damage_semantics_24() {
     let host = Host::new();
     let name = host.add(&section(4096, 7));
     damage(&host, name, true);
-    let found = host.directory.find(&name).unwrap().unwrap();
-    assert_eq!(found.section_bytes()[40], 0xEE, "the bytes were not read");
+    assert!(host.directory.find(&name).unwrap().is_none());
+    assert!(!host.has(name));
 }
 
 #[test]
-fn after_a_restart_of_the_host_sections_are_hashed_again() {
+fn a_recheck_finds_all_damaged_files_whose_hash_is_old_enough() {
+    let host = Host::new();
+    let names = [7, 8, 9].map(|fill| host.add(&section(4096, fill)));
+    let held = names.map(|name| host.directory.find(&name).unwrap().unwrap());
+    let store = SegmentStore::mapped(host.directory.clone());
+    let recheck = || store.recheck(held.iter(), Duration::from_secs(100));
+    host.clock.advance(100);
+    recheck().unwrap();
+    damage(&host, names[0], true);
+    damage(&host, names[2], true);
+    host.clock.advance(49);
+    assert!(store.due_files(held.iter(), Duration::from_secs(100)).is_none());
+    host.clock.advance(51);
+    let error = crate::Error::from(recheck().unwrap_err());
+    assert!(is_damage(&error) && !error.is_loss() && error.to_string().contains("check the disk"), "{error}");
+    assert_eq!(held.each_ref().map(Segment::is_damaged), [true, false, true]);
+    assert_eq!(names.map(|name| host.has(name)), [false, true, false]);
+    assert!(recheck().is_err(), "known damage has no age");
+}
+
+#[test]
+fn a_recheck_does_not_read_a_truncated_file_and_keeps_its_replacement() {
+    let host = Host::new();
+    let name = host.add(&section(1 << 16, 7));
+    let (held, path) = (host.directory.find(&name).unwrap().unwrap(), host.directory.segment_path(name));
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o640)).unwrap();
+    OpenOptions::new().write(true).open(&path).unwrap().set_len(8).unwrap();
+    add(&host.reopen(), &section(1 << 16, 7)).unwrap();
+    assert!(!SegmentStore::mapped(host.directory.clone()).verify_hash(name, &held));
+    assert!(host.directory.find(&name).unwrap().is_some());
+}
+
+#[test]
+fn after_a_restart_of_the_host_seals_are_renewed_for_older_releases() {
     let host = Host::new();
     let good = host.add(&section(4096, 7));
     let wrong = host.add(&section(4096, 8));

@@ -11,6 +11,7 @@ mod thresholds;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
 
 pub use error::CompactionError;
 pub use thresholds::CompactionThresholds;
@@ -76,12 +77,12 @@ impl Compaction {
                 }
                 CompactionKind::Changes => table.with_merged_changes(segments, state.version()),
             };
-            let compacted = compacted.inspect_err(|_| {
-                // A damaged file would fail each later compaction too.
-                if !stopped() {
-                    table.verify_packed_files();
-                }
-            })?;
+            // A damaged file would fail each later compaction too.
+            let may_be_damage = |error: &_| !matches!(error, CompactionError::Encode(EncodeError::Cache(_)));
+            if compacted.as_ref().is_err_and(may_be_damage) && !stopped() {
+                table.recheck(segments).map_err(EncodeError::from)?;
+            }
+            let compacted = compacted?;
             tables.push(CompactedTable { original: Arc::clone(table), compacted, kind });
         }
         Ok(Self { version: state.version(), tables })
@@ -213,6 +214,8 @@ impl Table {
         };
         if table.fingerprint != self.fingerprint {
             let sections = TableEncoder { table: self, segments, blob: None }.write_changes_since(&table)?;
+            // The fingerprint of the base was derived from the same rows, so it cannot reveal their damage.
+            self.recheck_changes(segments, Duration::ZERO).map_err(EncodeError::from)?;
             table.apply(sections.clone())?;
             let from = self.applied.first().map_or(Version::NONE, |step| step.from);
             let mut step = AppliedStep::new((from, to), table.fingerprint, sections);

@@ -54,6 +54,8 @@ impl Indexer {
 
     /// Returns `state` with all indexes. Sorts only the rows that have no run in the `earlier` states of this indexer or in the state directory.
     pub(crate) fn index(&self, state: &State, earlier: &[Arc<State>]) -> Result<Arc<State>, IndexError> {
+        // A run of a damaged state has the same recipe as that of the rows which have replaced it.
+        let earlier: Vec<_> = earlier.iter().filter(|state| !state.has_wrong_rows()).collect();
         let definitions: Vec<_> = self.declared.indexes.iter().enumerate().collect();
         let indexes = map_few_at_once(&definitions, INDEXES_AT_ONCE, |(at, (definition, ignores_case))| {
             let earlier: Vec<_> = earlier.iter().map(|state| &state.indexes[*at]).collect();

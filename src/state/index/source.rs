@@ -1,6 +1,7 @@
 //! Finds the run for a span, or chooses its form and builds it.
 
 use std::sync::{Arc, PoisonError};
+use std::time::Duration;
 
 use super::Index;
 use super::budget::Budget;
@@ -18,6 +19,9 @@ use crate::segment::Segment;
 /// Results for fewer changed rows are not stored in the state directory, because computing them again takes
 /// about as long as writing their files.
 pub(super) const SHARED_ROWS: u64 = 1 << 12;
+
+/// Changes that were hashed within this time are not hashed again for a run.
+const RECENTLY_HASHED: Duration = Duration::from_secs(60);
 
 /// Where the runs of a consumer come from.
 #[derive(Clone)]
@@ -67,6 +71,10 @@ impl RunSource {
                 builder.of_keys(rows, |numbers, sorter| keys.read(numbers, |key, row| sorter.push(key, row)))
             }
         };
+        // Wrong keys would otherwise get a right hash of their own, and outlast a restart. A base is always new.
+        if is_shared(keys.span) && !keys.span.is_base {
+            keys.table.recheck_changes(segments, RECENTLY_HASHED)?;
+        }
         let recipe = recipe(keys, cells);
         let buckets = open(segments.finish_derived(recipe, section?)?)?;
         Ok(Run { recipe, buckets, cells, span: keys.span.clone() })

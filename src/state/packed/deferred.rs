@@ -5,13 +5,14 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use crate::cache::{CheckFile, CheckProgress, PendingSeal, SegmentStore};
 use crate::format::sections::message::SectionError;
 use crate::identifiers::Fingerprint;
 use crate::state::base::Shard;
 use crate::state::open::fingerprint_of;
-use crate::state::{ContentError, OpenError, Section, State, Table};
+use crate::state::{ContentError, OpenError, State, Table};
 
 /// What a state knows of packed snapshots. The states that come from it inherit this.
 #[derive(Clone, Debug, Default)]
@@ -191,19 +192,13 @@ impl UncheckedTable {
     /// Checks the base, which comes from the snapshot `object`, and notes the result. Returns false if it was `stopped`.
     fn check(&self, object: &str, stopped: &impl Fn() -> bool) -> Result<bool, CheckFailure> {
         self.compare(object, stopped).map_err(|error| {
-            // Hashing removes a damaged file, so this does not stop at the first one.
-            let damaged_files =
-                self.table.mapped_sections().filter(|section| !self.verify_hash(section)).count();
-            if damaged_files == 0 {
+            let files = self.table.mapped_sections().map(|section| &**section.segment());
+            let is_local = self.segments.recheck(files, Duration::ZERO).is_err();
+            if !is_local {
                 self.note.write(object, CheckProgress::Failed);
             }
-            CheckFailure { error, is_local: damaged_files > 0 }
+            CheckFailure { error, is_local }
         })
-    }
-
-    fn verify_hash(&self, section: &Section) -> bool {
-        // Reading a file that was truncated would end the process.
-        section.segment().is_intact() && self.segments.verify_hash(section.name(), section.segment())
     }
 
     /// Fails if the file is damaged. The note would otherwise pass a wrong sum on to the next download.
@@ -213,7 +208,7 @@ impl UncheckedTable {
             Some(published) => published.packed_section(),
             None => shard.records.section(),
         };
-        if self.verify_hash(rows) {
+        if self.segments.verify_hash(rows.name(), rows.segment()) {
             return Ok(fingerprint);
         }
         let error = SectionError::Inconsistent {

@@ -213,9 +213,9 @@ impl Table {
         self.base.shards().iter().filter_map(|shard| shard.records.published.as_deref())
     }
 
-    /// Hashes the packed files again. If one is damaged, the consumer replaces the state.
-    pub(super) fn verify_packed_files(&self) {
-        for published in self.published_shards().filter(|rows| rows.packed_section().segment().is_intact()) {
+    /// Lets the shards whose packed files were found to be damaged tell the consumer, which replaces the state.
+    pub(super) fn report_damaged_shards(&self) {
+        for published in self.published_shards().filter(|rows| rows.packed_section().segment().is_damaged()) {
             published.verify_hash();
         }
     }
@@ -247,10 +247,9 @@ impl State {
         self.memory_bytes() + self.replaced_rows().map(|section| section.name().length).sum::<u64>()
     }
 
-    /// Tells whether the version must be loaded anew: its snapshot is wrong, or a packed file is damaged.
+    /// Tells whether the version must be loaded anew: its snapshot is wrong, or one of its files is damaged.
     pub(crate) fn has_wrong_rows(&self) -> bool {
-        let mut shards = self.tables.iter().flat_map(|table| table.published_shards());
-        self.has_failed_check() || shards.any(PublishedRows::has_wrong_hash)
+        self.has_failed_check() || self.has_damaged_file()
     }
 
     /// Lets the packed shards tell `watchers` of a damaged file, and of a call that borrows a plain row.

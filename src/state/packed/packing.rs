@@ -5,6 +5,9 @@
 use std::io::{self, Write};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use rayon::prelude::*;
 
 use super::{Columns, Packed};
 use crate::cache::{CacheError, SectionName, SectionWriter, SegmentStore, packing_recipe};
@@ -39,7 +42,24 @@ impl State {
     /// Maps the shards that the host has packed before. All states with these shards then read them.
     pub(crate) fn find_packed(&self, segments: &SegmentStore) -> Result<(), CacheError> {
         self.want_packing();
-        self.unpacked().try_for_each(|(table, records)| table.find_packed(records, segments).map(drop))
+        let shards: Vec<_> = self.unpacked().collect();
+        shards.into_par_iter().try_for_each(|(table, records)| table.find_packed(records, segments).map(drop))
+    }
+
+    /// Takes the plain rows out of memory that a restart has hashed, if the host has their packed form.
+    pub(crate) fn release_hashed_rows(&self, segments: &SegmentStore) {
+        let has_packed_form = |records: &&Records| {
+            let packed = || segments.derived_name(packing_recipe(records.section().name()));
+            records.packed().is_some()
+                || packed().is_some_and(|name| name.length > size_of_val(&STAYS_PLAIN) as u64)
+        };
+        let shards = self.tables.iter().flat_map(|table| table.base.shards()).map(|shard| &shard.records);
+        for records in shards.filter(|records| records.section_if_present().is_some()).filter(has_packed_form)
+        {
+            records.section().release();
+            // The start may still have to read them, for a new index or because the packed file is gone.
+            records.read_ahead();
+        }
     }
 
     /// Packs the remaining shards one after the other, until `stopped` returns true. The plain rows of each leave memory at once.
@@ -100,6 +120,8 @@ impl Table {
         segments.state_directory().map_or(Ok(()), |directory| directory.expect_free(plain.name().length))?;
         let recipe = packing_recipe(plain.name());
         records.read_ahead();
+        // Wrong values would otherwise get a right hash of their own, and outlast a restart.
+        segments.recheck(std::iter::once(&**plain.segment()), Duration::ZERO)?;
         if let Some(section) = store_packed(self.name(), plain.words(), segments)? {
             segments.note_derived(recipe, section.name());
             let is_attached = self.attach(records, Arc::new(section));

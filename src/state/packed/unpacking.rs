@@ -4,6 +4,8 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
+use rayon::prelude::*;
+
 use super::PublishedRows;
 use crate::cache::{CacheError, SegmentStore};
 use crate::error::{Error, ErrorKind, Result};
@@ -28,12 +30,10 @@ pub(crate) fn unpack_all<'r>(
     shards: impl Iterator<Item = &'r PublishedRows>,
     segments: &SegmentStore,
 ) -> Result<(), UnpackError> {
-    let mut missing = Vec::new();
-    for rows in shards {
-        if !rows.reuse_plain()? {
-            missing.push(rows);
-        }
-    }
+    let mut missing: Vec<_> = shards.collect();
+    // Finding the plain rows of a shard hashes them.
+    missing.par_iter().try_for_each(|rows| rows.reuse_plain().map(drop))?;
+    missing.retain(|rows| rows.plain_if_present().is_none());
     let sizes = missing.iter().map(|rows| rows.expected_bytes());
     if let Some(directory) = segments.state_directory() {
         directory.expect_free(sizes.clone().sum())?;

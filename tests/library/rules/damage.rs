@@ -1,5 +1,7 @@
 //! Damaged, truncated, swapped and missing files never lead to a wrong record or a panic, and errors name the file (semantics 19).
 
+mod silent;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;

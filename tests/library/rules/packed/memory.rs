@@ -111,7 +111,9 @@ mod busy {
         assert_eq!((resident(plain), state.resident_bytes()), (0, idle));
 
         drop((state, consumer));
-        let _restarted = site.start().await;
+        // No task of the consumer runs before this one waits again.
+        let _restarted = site.builder().start().await.unwrap();
+        assert_eq!(resident(plain), 0, "the start has hashed them");
         tokio::time::sleep(Duration::from_secs(1)).await;
         assert_eq!(resident(plain), 0);
     }
