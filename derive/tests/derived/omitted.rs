@@ -1,10 +1,13 @@
 //! A producer in Rust cannot publish a column that the dataset omits.
 
+use std::collections::BTreeMap;
+
 use hollowcast::omitted::Omissions;
 use hollowcast::producer::CycleOptions;
 use hollowcast::producer::distributed::{Driver, Estimate};
 use hollowcast::unfilled::FieldsByType;
 use hollowcast::{Record, Result};
+use serde_json::json;
 
 use crate::{Fixture, Item, assert_refused, items};
 
@@ -46,6 +49,23 @@ async fn a_new_field_for_an_omitted_column_is_refused_in_any_spelling() -> Resul
         assert_eq!(fixture.json().await, r#"{"id":1}"#);
     }
     omitting("value[].costs").await?.publish().all(&items([vec![Offer { cost: 3 }]])).await.map(drop)
+}
+
+#[tokio::test]
+async fn the_values_decide_in_maps_and_json() -> Result<()> {
+    let fixture = omitting("value.cost").await?;
+    let map = |key: &str| items([BTreeMap::from([(key.to_owned(), 0_u32)])]);
+    fixture.publish().all(&map("price")).await?;
+    assert_refused(
+        fixture.publish().all(&map("cost")).await.map_err(without_flags),
+        &["omits the column value.cost"],
+    );
+
+    let fixture = omitting("value.offers[].cost").await?;
+    fixture.publish().all(&items([json!({"cost": 1, "offers": [{"cost": null}]})])).await?;
+    let refused = fixture.publish().all(&items([json!({"offers": [{}, {"cost": 3}]})])).await;
+    assert_refused(refused.map_err(without_flags), &["omits the column value.offers[].cost"]);
+    Ok(())
 }
 
 /// The remedy is an option of the command line, which `assert_refused` does not expect.
