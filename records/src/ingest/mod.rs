@@ -25,6 +25,7 @@ mod error;
 mod fills;
 mod folders;
 mod format;
+mod headings;
 pub mod json_lines;
 mod json_nulls;
 mod json_objects;
@@ -58,6 +59,7 @@ pub(crate) use fills::Fill;
 #[doc(hidden)]
 pub use folders::{FileSearch, Listing};
 pub use format::Format;
+pub(crate) use headings::{IDENTIFIERS, has_word};
 pub(crate) use json_nulls::null_words;
 pub(crate) use json_records::{ENTRIES, Suggestion, key_field, row_names, skipped_members};
 pub(crate) use keys::cell_bits;
@@ -70,9 +72,7 @@ pub(crate) use partition::observe_partitions;
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
 pub use table::{Delimiter, TextOptions};
-pub(crate) use table::{
-    Expected, IDENTIFIERS, Layout, Remarks, ShortRows, first_rows, has_word, is_null_word, plain_duration,
-};
+pub(crate) use table::{Expected, Layout, Remarks, ShortRows, first_rows, is_null_word, plain_duration};
 #[doc(hidden)]
 pub use {encode::ObjectEncoder, encode::encode_with_note, encode::number_bits, observe::ObjectObserver};
 

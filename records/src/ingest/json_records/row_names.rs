@@ -6,7 +6,7 @@ use super::rows::note_other_header;
 use super::{ENTRIES, RecordReader};
 use crate::ingest::Source;
 use crate::ingest::chunks::Chunk;
-use crate::ingest::table::{is_header, numbered_names};
+use crate::ingest::headings::{is_header, numbered_names};
 
 /// The first arrays at a path.
 struct FirstRows {

@@ -7,7 +7,7 @@ use hollowcast::advice::{Advice, Message};
 use super::scanner::Scanner;
 use super::walker::{Walker, decoded, encoded};
 use crate::ingest::error::shown;
-use crate::ingest::table::{is_usual_heading, is_value};
+use crate::ingest::headings::{is_usual_heading, is_value};
 use crate::ingest::{Fault, InputError, Source, is_null_word};
 use crate::shell::quoted;
 

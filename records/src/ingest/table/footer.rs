@@ -1,8 +1,9 @@
 //! Tells the lines of a footer from records, also from those that lack cells.
 
 use super::Header;
+use super::preamble::comment_prefix;
 use super::spelling::CellKind;
-use super::stray_rows::{comment_prefix, is_sum_or_source, is_total};
+use super::stray_rows::{is_sum_or_source, is_total};
 
 /// What a line at the end of a table looks like, from the least to the most worth keeping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

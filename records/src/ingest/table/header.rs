@@ -6,8 +6,9 @@ use super::block::Block;
 use super::column::Column;
 use super::escapes::decode;
 use super::expected::folded;
-use super::header_faults::{explain, if_title};
+use super::header_faults::{if_title, refusal};
 use super::names::{Name, names_of};
+use super::preamble::Preamble;
 use super::rows::{Cell, Form, Rows};
 use super::short_rows::if_short;
 use super::survey::Sample;
@@ -66,12 +67,22 @@ pub(in crate::ingest) struct OddRows {
 impl Header {
     /// Reads the header of a source. Names that differ from `expected` ones only in letter case and spaces become these.
     pub(in crate::ingest) fn read(source: &Source, expected: &Expected) -> Result<Self, InputError> {
+        let (header, preamble) = Self::find(source, expected);
+        preamble.map_or(header, |preamble| Err(refusal(source, &preamble)))
+    }
+
+    /// Returns the line of the header, if [`Header::read`] accepts it.
+    pub(super) fn accepted_line(source: &Source) -> Option<u64> {
+        let (header, preamble) = Self::find(source, source.expected());
+        Some(header.ok().filter(|_| preamble.is_none())?.line)
+    }
+
+    /// Parses the first row, and also returns the reason to refuse it as the header, if there is one.
+    fn find(source: &Source, expected: &Expected) -> (Result<Self, InputError>, Option<Preamble>) {
         let header = Self::parse(source, expected);
         let has_key = |header: &Self| expected.key.iter().all(|key| header.names().any(|name| name == key));
-        if header.as_ref().is_ok_and(has_key) || !source.table().options.names.is_empty() {
-            return header;
-        }
-        explain(source, expected).map_or(header, Err)
+        let is_settled = header.as_ref().is_ok_and(has_key) || !source.table().options.names.is_empty();
+        (header, if is_settled { None } else { Preamble::of(source, expected) })
     }
 
     fn parse(source: &Source, expected: &Expected) -> Result<Self, InputError> {

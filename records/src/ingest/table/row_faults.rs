@@ -10,8 +10,8 @@ use super::footer::{LineKind, cells_of};
 use super::header_faults::if_no_header;
 use super::inline_comments::InlineComments;
 use super::lines::scan;
+use super::preamble::comment_prefix;
 use super::short_rows::ShortRows;
-use super::stray_rows::comment_prefix;
 use crate::ingest::{InputError, Source};
 
 /// The largest number of lines with content in a footer.

@@ -6,12 +6,15 @@ use std::borrow::Cow;
 
 use hollowcast::advice::{Advice, Message};
 
-use super::Dialect;
 use super::marks::{Marks, WINDOW};
 use super::short_number::ShortNumber;
+use super::{Delimiter, Dialect};
 use crate::ingest::chunks::Chunk;
 use crate::ingest::error::shown;
 use crate::ingest::{Encoding, Fault, InputError, Source};
+
+/// Number of rows that [`rows_of`] returns.
+const SAMPLE_ROWS: usize = 200;
 
 /// A cell, without its quotes.
 #[derive(Clone, Debug, Default)]
@@ -229,6 +232,20 @@ pub(in crate::ingest) fn for_each_row(
         each(&rows.cells).map_err(|fault| source.error(line, fault))?;
     }
     Ok(())
+}
+
+/// Returns the lines and the cells of the first rows.
+pub(super) fn rows_of(
+    text: &str,
+    first_line: u64,
+    delimiter: Delimiter,
+    is_sheet: bool,
+) -> impl Iterator<Item = (u64, Vec<String>)> {
+    let mut rows = Rows::new(text.as_bytes(), first_line, Dialect { delimiter, is_sheet, ..Dialect::KEYS });
+    let next = move || {
+        Some((rows.advance()?, rows.cells.iter().map(|cell| cell.text.trim().to_owned()).collect::<Vec<_>>()))
+    };
+    std::iter::from_fn(next).take(SAMPLE_ROWS)
 }
 
 /// Returns bytes as text.

@@ -7,8 +7,8 @@ use std::ops::ControlFlow;
 use super::Header;
 use super::expected::folded;
 use super::footer::{LineKind, cells_of};
-use super::header_faults::is_record;
 use super::lines::scan;
+use super::preamble::is_record;
 use crate::ingest::error::shown;
 use crate::ingest::{InputError, Source};
 

@@ -15,7 +15,7 @@ pub(super) const NULLS_OF_DATABASES: [&str; 6] = ["NULL", "null", "\\N", "(null)
 
 /// The type of a cell by its text alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum CellKind {
+pub(in crate::ingest) enum CellKind {
     Null,
     Bool,
     Integer { negative: bool, magnitude: u64 },
@@ -26,7 +26,7 @@ pub(super) enum CellKind {
 impl CellKind {
     /// Detects the type of a cell. `01234` and `+1` are text, and so are numbers that are out of range.
     #[inline(always)]
-    pub(super) fn of(cell: &str) -> Self {
+    pub(in crate::ingest) fn of(cell: &str) -> Self {
         match cell.as_bytes() {
             [] => Self::Null,
             b"true" | b"True" | b"TRUE" | b"false" | b"False" | b"FALSE" => Self::Bool,
@@ -55,7 +55,7 @@ impl CellKind {
         }
     }
 
-    pub(super) fn is_number(self) -> bool {
+    pub(in crate::ingest) fn is_number(self) -> bool {
         matches!(self, Self::Integer { .. } | Self::Float)
     }
 }

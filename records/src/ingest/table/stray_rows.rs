@@ -3,9 +3,9 @@
 use hollowcast::advice::{Advice, Message};
 
 use super::Header;
-use super::damage::is_error_cell;
 use super::expected::folded;
 use super::lines::count_from;
+use super::preamble::comment_prefix;
 use super::rows::{Cell, Form};
 use super::spelling::is_null_word;
 use super::survey::{Sample, Seen};
@@ -201,14 +201,6 @@ pub(super) fn is_sum_or_source(cell: &str) -> bool {
         .iter()
         .chain(&FOOTNOTES)
         .any(|word| word.eq_ignore_ascii_case(first) || word.eq_ignore_ascii_case(cell))
-}
-
-/// Returns the mark with which a line begins, if comments usually do.
-pub(super) fn comment_prefix(line: &str) -> Option<&'static str> {
-    let line = line.trim_start_matches(' ');
-    let is_error = || line.split([',', ';', '\t', '|']).next().is_some_and(is_error_cell);
-    let prefix = ["#", "//", "-- ", "; ", "! ", "% "].into_iter().find(|prefix| line.starts_with(prefix));
-    prefix.filter(|_| !is_error()).map(str::trim_end)
 }
 
 /// Finds a row that has the first word of each column of numbers. Returns one of its words, and the number of these columns.

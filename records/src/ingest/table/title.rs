@@ -4,10 +4,9 @@ use hollowcast::advice::Message;
 
 use super::dialect::Beginning;
 use super::expected::folded;
-use super::header_faults::is_record;
-use super::layout::rows_of;
+use super::preamble::{comment_prefix, is_record};
+use super::rows::rows_of;
 use super::spelling::CellKind;
-use super::stray_rows::comment_prefix;
 use super::{Delimiter, Header};
 use crate::ingest::error::shown;
 use crate::ingest::{Format, Source};
@@ -23,7 +22,7 @@ impl Source {
         let (line, title) = TitleSearch::new(self, is_filled).run()?;
         let given = self.table().options.skip_lines;
         self.skip_lines(line - 1);
-        if !Header::read(self, self.expected()).is_ok_and(|header| header.line == line) {
+        if Header::accepted_line(self) != Some(line) {
             self.skip_lines(given);
             return None;
         }
