@@ -29,7 +29,7 @@ pub(super) struct CommandSource {
 
 /// The command failed, so its output is incomplete.
 #[derive(Debug, thiserror::Error)]
-enum CommandError {
+pub(super) enum CommandError {
     #[error("source.command cannot be run: {0}; it needs the shell sh, and room in /tmp or TMPDIR")]
     NotRun(#[from] io::Error),
     #[error("source.command was ended after {0}: raise source.timeout if it needs longer")]

@@ -12,6 +12,7 @@ mod command;
 mod configuration;
 mod ending;
 mod files;
+mod privacy;
 mod publisher;
 mod rollouts;
 mod source;

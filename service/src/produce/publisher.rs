@@ -7,7 +7,9 @@ use hollowcast_records::ingest::InputError;
 use hollowcast_records::publication::{InputOptions, Publisher};
 use hollowcast_runtime::log::log_message;
 
+use super::configuration::SourceConfiguration;
 use super::ending::Shutdown;
+use super::privacy::Privacy;
 use super::source::SourceInput;
 use super::wording::settings;
 use super::{ProducerConfiguration, ProducerService};
@@ -42,6 +44,9 @@ pub(super) struct SourcePublisher<'s> {
     publisher: &'s Publisher,
     message: &'s str,
     shutdown: &'s Shutdown,
+    source: &'s SourceConfiguration,
+    /// What may be stored about the last input.
+    pub(super) privacy: Privacy,
 }
 
 /// The reason why an input was not published.
@@ -58,17 +63,19 @@ pub(super) enum Failure {
 
 impl<'s> SourcePublisher<'s> {
     pub(super) fn new(service: &'s ProducerService, shutdown: &'s Shutdown) -> Self {
-        Self { publisher: &service.publisher, message: &service.configuration.message, shutdown }
+        let ProducerConfiguration { message, source, .. } = &service.configuration;
+        Self { publisher: &service.publisher, message, shutdown, source, privacy: Privacy::default() }
     }
 
     /// Publishes `input` as the complete content of its types. New columns become fields.
     pub(super) async fn publish(
-        &self,
+        &mut self,
         producer: &mut Producer,
         input: Result<SourceInput, Error>,
     ) -> Result<CycleOutcome, Failure> {
-        let input = input.map_err(|error| self.unpublished(error))?;
         let remembered = producer.remembered().await.map_err(|error| self.unpublished(error))?;
+        self.privacy = Privacy::new(self.source, &remembered, input.as_ref().ok());
+        let input = input.map_err(|error| self.unpublished(error))?;
         let dataset = producer.dataset().clone();
         let newest = (!producer.version().is_none()).then(|| &**producer.state());
         let records = match self.publisher.prepare_next(input.files, newest, &remembered) {

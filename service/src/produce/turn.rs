@@ -50,7 +50,7 @@ impl<'s> Turn<'s> {
             () = set_policy(self.service) => {}
             () = self.shutdown.requested() => return,
         }
-        let publisher = SourcePublisher::new(self.service, self.shutdown);
+        let mut publisher = SourcePublisher::new(self.service, self.shutdown);
         let mut outage = Outage::new("publishing", &self.service.dataset);
         while let Ok(input) = self.next_input().await {
             let result = publisher.publish(&mut self.producer, input).await;
@@ -59,7 +59,9 @@ impl<'s> Turn<'s> {
             self.service.condition.send_modify(|condition| match &result {
                 Ok(_) if matches!(condition, Condition::Works(_)) => {}
                 Ok(_) => *condition = Condition::Works(SystemTime::now()),
-                Err(Failure::Failed(error)) => *condition = Condition::Fails(error.to_string()),
+                Err(Failure::Failed(error)) => {
+                    *condition = Condition::Fails(publisher.privacy.failure(error));
+                }
                 Err(_) => *condition = Condition::Unknown,
             });
             match &result {
@@ -70,7 +72,7 @@ impl<'s> Turn<'s> {
             }
             if let Err(Failure::Invalid(error)) = &result {
                 let message = self.service.configuration.message.clone();
-                self.producer.record_refusal(message, vec![error.to_string()]).await;
+                self.producer.record_refusal(message, vec![publisher.privacy.refusal(error)]).await;
             }
             match result {
                 Ok(outcome) => {

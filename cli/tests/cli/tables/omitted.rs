@@ -46,3 +46,77 @@ fn an_omitted_column_is_not_published_under_a_new_name() {
     publish(&sandbox, "3.csv", "id,cost,n\n1,5,6\n", &["--omit=cost"]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'n':6}");
 }
+
+#[cfg(all(target_os = "linux", feature = "services"))]
+mod busy {
+    use std::fs;
+    use std::path::Path;
+
+    use super::*;
+    use crate::support::Sandbox;
+    use crate::support::service::Service;
+    use crate::support::waiting::until;
+
+    const SALARY: &str = "51234567";
+
+    fn is_stored(folder: &Path, text: &str) -> bool {
+        fs::read_dir(folder).into_iter().flatten().flatten().any(|entry| {
+            let content = fs::read(entry.path()).unwrap_or_default();
+            String::from_utf8_lossy(&content).contains(text) || is_stored(&entry.path(), text)
+        })
+    }
+
+    #[track_caller]
+    fn stores(sandbox: &Sandbox, text: &str) {
+        until(|| {
+            is_stored(&sandbox.dataset(), text)
+                .then_some(())
+                .ok_or_else(|| format!("the dataset lacks {text}"))
+        });
+    }
+
+    /// Starts a producer of a dataset that only remembers the omission.
+    fn produce(source: impl Fn(&Sandbox) -> String) -> (Sandbox, Service) {
+        let sandbox = first("1.csv", "id,salary,n\n1,5,6\n", &["--omit=salary"]).0;
+        let configuration = format!(
+            "dataset = {:?}\n[http]\nlisten = '127.0.0.1:0'\n[source]\n{}",
+            sandbox.dataset(),
+            source(&sandbox)
+        );
+        let mut command = sandbox.program();
+        command.args(["produce", "--config"]).arg(sandbox.file("produce.toml", configuration));
+        let service = Service::spawn(&sandbox, "producer", &mut command);
+        (sandbox, service)
+    }
+
+    #[test]
+    fn a_stored_error_has_no_omitted_value() {
+        let cases = [
+            (format!("echo 1,{SALARY},6"), "source.command:1: a row or a value is invalid"),
+            (format!("echo id,salary,n; echo 1,5,x{SALARY}"), "source.command:2: a value does not fit"),
+            (format!("echo id,x{SALARY},n; echo 1,5,6"), "source.command: the input does not fit"),
+            (format!("echo {SALARY} >&2; exit 7"), "source.command failed with exit status: 7;"),
+        ];
+        let producers =
+            cases.map(|(command, stored)| (produce(|_| format!("command = '{command}'")), stored));
+        for ((sandbox, service), stored) in producers {
+            service.logs(SALARY);
+            stores(&sandbox, stored);
+            assert!(!is_stored(&sandbox.dataset(), SALARY), "{stored}");
+        }
+    }
+
+    #[test]
+    fn the_errors_of_other_types_are_stored_in_full() {
+        let (sandbox, _service) = produce(|sandbox| {
+            let (teas, pots) =
+                (sandbox.file("t.csv", "id,salary,n\n1,5,6\n"), sandbox.file("p.csv", "id,n\n1,2,spout\n"));
+            format!(
+                "files = ['Tea={}', 'Pot={}']\nnew_type = true\nkey = ['Pot=id']",
+                teas.display(),
+                pots.display()
+            )
+        });
+        stores(&sandbox, "1,2,spout");
+    }
+}
