@@ -256,6 +256,31 @@ fn parts_that_a_later_transaction_has_overwritten_are_refused() {
 }
 
 #[test]
+fn a_part_that_cannot_be_checked_gets_a_note() {
+    let (part, plain) = ("job/part-0-tid-91-ab.csv", "job/part-00000.csv");
+    let sandbox = with(&[(part, "id\n1\n"), (plain, "id\n2\n")]);
+    for (name, members) in [("one.zip", &[part][..]), ("two.zip", &[plain, part]), ("plain.zip", &[plain])] {
+        let mut archive = zip::ZipWriter::new(fs::File::create(sandbox.folder().join(name)).unwrap());
+        for member in members {
+            archive.start_file(*member, zip::write::SimpleFileOptions::default()).unwrap();
+            std::io::copy(&mut fs::File::open(sandbox.folder().join(member)).unwrap(), &mut archive).unwrap();
+        }
+        archive.finish().unwrap();
+    }
+    let unchecked = [&*url(&sandbox, part), "one.zip", "two.zip"].map(|way| (way.to_owned(), 1));
+    let others =
+        [part, &url(&sandbox, "job"), &url(&sandbox, plain), "plain.zip"].map(|way| (way.to_owned(), 0));
+    for (way, notes) in unchecked.into_iter().chain(others) {
+        let result = publish(&sandbox, &format!("{way} --dry-run"), &NEW).succeeds();
+        assert_eq!(
+            result.stderr.matches("whether Databricks has overwritten").count(),
+            notes,
+            "{way}: {result:?}"
+        );
+    }
+}
+
+#[test]
 fn only_parts_of_databricks_need_a_folder_that_can_be_listed() {
     let (of_databricks, of_spark) = ("job/part-0-tid-91-ab.csv", "job/part-00000.csv");
     let sandbox = with(&[(of_databricks, "id\n1\n"), (of_spark, "id\n2\n")]);

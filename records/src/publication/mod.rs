@@ -224,6 +224,7 @@ impl Input {
                 input.index_in(&schema)?;
                 input.expect(&options, Some(&schema), stored);
                 input.choose_partitions(&options, Some(&schema), notice);
+                input.note_on_unchecked_parts().into_iter().for_each(notice);
             }
             refuse_references(&schema, &options.drop_types)?;
             Records { types, origin: None, omissions: None, schema, options }
@@ -264,6 +265,7 @@ impl Input {
         }
         types.iter_mut().for_each(|input| input.expect(options, known.as_ref(), stored));
         types.iter_mut().for_each(|input| input.choose_partitions(options, known.as_ref(), notice));
+        types.iter().filter_map(TypeInput::note_on_unchecked_parts).for_each(notice);
         for note in types.iter_mut().filter_map(|input| input.skip_titles(losses)) {
             notice(note.on_one_line().into_data());
         }

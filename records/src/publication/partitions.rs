@@ -60,6 +60,21 @@ impl TypeInput {
         }
     }
 
+    /// Returns a note if some files could not be checked for having been overwritten.
+    pub(super) fn note_on_unchecked_parts(&self) -> Option<Message> {
+        let mut parts = self.sources.iter().filter(|source| source.origin.is_unchecked_part);
+        let first = parts.next()?.name();
+        let others = match parts.count() {
+            0 => String::new(),
+            more => format!(" (and {more} more)"),
+        };
+        let note = format!(
+            "{first}{others}: cannot check whether Databricks has overwritten this part, so it may have old rows; \
+             to have that checked, publish the job's whole folder instead of a single file or an archive"
+        );
+        Some(Message::new(note).on_one_line())
+    }
+
     /// Fails if the folders of the files have changed since they were listed.
     pub(super) fn ensure_listed(&self) -> hollowcast::Result<()> {
         self.sources.iter().try_for_each(|source| source.origin.ensure_unchanged())

@@ -42,6 +42,8 @@ pub(super) struct Listed {
     pub(super) entry: Entry,
     /// Whether it is one of a set. A file on its own may be replaced while it is open.
     pub(super) is_output: bool,
+    /// See [`Origin::is_unchecked_part`].
+    pub(super) is_unchecked_part: bool,
 }
 
 /// What a source knows from the search that found it.
@@ -53,6 +55,8 @@ pub(crate) struct Origin {
     /// Tells how to read one of several files of an archive. Only its first source has it.
     /// The name of a file completes it.
     pub(crate) archive_advice: Option<String>,
+    /// Whether the file is named like a part of Databricks, but the commit files that may remove it were not read.
+    pub(crate) is_unchecked_part: bool,
     /// Only the first source of a listing has it.
     listing: Option<Listing>,
 }
@@ -93,6 +97,7 @@ impl Listing {
                 let mut outer = PartitionColumn::all_of(&file.path, &file.named);
                 outer.retain(|column| value.origin.partition.iter().all(|inner| inner.name != column.name));
                 value.origin.partition.splice(..0, outer);
+                value.origin.is_unchecked_part |= file.is_unchecked_part;
                 value.origin.listing = sources.is_empty().then(|| self.clone());
                 sources.push(Typed { type_name: file.type_name.clone(), value });
             }

@@ -54,6 +54,7 @@ pub(super) fn open(
         match Source::of_member(escaped(&listed.name).to_string(), Arc::clone(&file), member, format) {
             Ok(mut source) => {
                 source.origin.partition = PartitionColumn::all_of(&listed.path, &listed.named);
+                source.origin.is_unchecked_part |= listed.is_unchecked_part;
                 sources.push(source);
             }
             Err(error) => failure = failure.or(Some(error)),

@@ -14,4 +14,5 @@ mod tree;
 
 pub use listing::Listing;
 pub(crate) use listing::Origin;
+pub(super) use parts::is_of_databricks;
 pub use search::FileSearch;

@@ -11,6 +11,11 @@ pub(super) fn transaction_of(file: &Path) -> Option<String> {
     is_number(id).then(|| id.to_owned())
 }
 
+/// Whether a file is named like a part that Databricks has written.
+pub(in crate::ingest) fn is_of_databricks(file: &Path) -> bool {
+    name_of(file).starts_with("part-") && transaction_of(file).is_some()
+}
+
 /// Whether a name has a warehouse's numbering of parts. A date or a plain counter is none.
 pub(super) fn is_numbered(file: &Path) -> bool {
     let ends_in_digits =

@@ -12,7 +12,7 @@ use super::commits;
 use super::error::FolderError;
 use super::listing::{Listed, Listing};
 use super::output::{self, SUCCESS, folders_of, is_hidden, is_parquet, is_part, name_of};
-use super::parts::{is_numbered, transaction_of};
+use super::parts::{is_numbered, is_of_databricks, transaction_of};
 use super::pattern::{base_of, matches};
 use super::tree::{Bucket, Entry, FOLDER_SUFFIX, Tree};
 use crate::ingest::partition::decoded;
@@ -170,11 +170,16 @@ impl<'s> Walk<'s> {
     /// Adds the files with records, and returns the commit files of Databricks beside them.
     fn run<'p>(mut self, given: impl Iterator<Item = &'p TypedPath>) -> Result<Vec<Listed>> {
         let given = given.map(|pattern| self.split_at_archive(pattern)).collect::<Result<Vec<_>>>()?;
+        let earlier = self.files.len();
         self.add_all(&given)?;
         output::refuse_lake_tables(&mut self.tree, &self.tables)?;
         output::refuse_unfinished(&mut self.tree, &self.outputs)?;
         for (folder, transaction) in &self.transactions {
             output::refuse_uncommitted(&mut self.tree, folder, transaction.as_deref())?;
+        }
+        for file in self.files[earlier..].iter_mut().filter(|file| is_of_databricks(&file.path)) {
+            let is_listed = file.path.parent().is_some_and(|folder| self.tree.knows(folder));
+            file.is_unchecked_part = !is_listed || matches!(file.entry, Entry::Member { .. });
         }
         match self.refusal {
             Some(refusal) => Err(refusal.into()),
@@ -195,6 +200,7 @@ impl<'s> Walk<'s> {
                     path,
                     entry,
                     is_output: true,
+                    is_unchecked_part: false,
                 });
             }
         }
@@ -336,6 +342,7 @@ impl<'s> Walk<'s> {
             name,
             entry,
             is_output: is_output || self.marker.is_some(),
+            is_unchecked_part: false,
         });
         Ok(())
     }

@@ -9,7 +9,7 @@ use super::{
     CHUNK_BYTES, Compression, DETECTION_BYTES, READ_BYTES, Source, spool_error, unreadable, written,
 };
 use crate::ingest::archive::Member;
-use crate::ingest::folders::Origin;
+use crate::ingest::folders::{Origin, is_of_databricks};
 use crate::ingest::format::{is_workbook, may_be_packed};
 use crate::ingest::table::TableSettings;
 use crate::ingest::{Encoding, Format, InputError};
@@ -51,7 +51,9 @@ impl Source {
     /// Reads a temporary copy of the decompressed content.
     fn unpacked(self, format: Option<Format>) -> Result<Self, InputError> {
         let file = spool(&self.name, &mut self.read(&|_| {})?, |error| self.read_error(0, error))?;
-        Self::new(self.name, file, format)
+        let mut copy = Self::new(self.name, file, format)?;
+        copy.origin.is_unchecked_part |= self.origin.is_unchecked_part;
+        Ok(copy)
     }
 
     pub(super) fn unrecognised(name: String, file: Arc<File>) -> Result<Self, InputError> {
@@ -95,6 +97,7 @@ impl Source {
         if self.compression == Compression::None && may_be_packed(&name, &beginning) {
             match Member::only(&self.file) {
                 Ok((member, inner)) => {
+                    self.origin.is_unchecked_part = is_of_databricks(Path::new(&inner.replace('\\', "/")));
                     (self.compression, name) = (Compression::Zip(member), inner);
                     beginning = first_bytes(self.read(&|_| {})?);
                 }
