@@ -67,21 +67,38 @@ impl TypeInput {
         let label = field
             .label
             .filter(|it| matches!(it, Logical::Date | Logical::Time(_) | Logical::Timestamp { .. }))?;
-        let usual = ApparentType::of([text.to_owned()]).map(|it| it.name().to_owned()).unwrap_or_default();
-        let swapped = usual.replace("(%m/%d", "(%d/%m").replace("(%m-%d", "(%d-%m");
-        let mut types = vec![usual, swapped];
-        types.dedup();
-        types.retain(|to| {
-            let pattern = DatePattern::of_type(to).and_then(Result::ok);
-            pattern
-                .is_some_and(|it| discriminant(&it.label) == discriminant(&label) && it.plain(text).is_ok())
-        });
-        let advice = types.into_iter().map(|to| Advice::ColumnType { column: field.column.clone(), to });
-        let advice =
-            advice.map(Message::from).reduce(|one, other| one + "; or if the day comes first, " + other);
-        let any = || Message::new("give its type a pattern of strftime with ") + Term::ColumnOption;
-        Some(Message::new("; if the column has another spelling, ") + advice.unwrap_or_else(any))
+        let mut patterns = usual_patterns(text);
+        patterns.retain(|(_, pattern)| discriminant(&pattern.label) == discriminant(&label));
+        let any = || Message::new(", give its type a pattern of strftime with ") + Term::ColumnOption;
+        Some(
+            Message::new("; if the column has another spelling")
+                + pattern_advice(&field.column, patterns).unwrap_or_else(any),
+        )
     }
+}
+
+/// Returns the types with a usual pattern that read a text. If the day and the month can be swapped, the month comes first.
+pub(super) fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
+    let usual = ApparentType::of([text.to_owned()]).map(|it| it.name().to_owned()).unwrap_or_default();
+    let swapped = usual.replace("(%m/%d", "(%d/%m").replace("(%m-%d", "(%d-%m");
+    let mut types = vec![usual, swapped];
+    types.dedup();
+    let reading = |to: String| {
+        let pattern = DatePattern::of_type(&to)?.ok().filter(|pattern| pattern.plain(text).is_ok())?;
+        Some((to, pattern))
+    };
+    types.into_iter().filter_map(reading).collect()
+}
+
+/// Continues a condition with these [`usual_patterns`]. Of two, each gets its own condition, so that neither is recommended.
+pub(super) fn pattern_advice(column: &str, patterns: Vec<(String, DatePattern)>) -> Option<Message> {
+    let mut advice = patterns.into_iter().map(|(to, _)| Advice::ColumnType { column: column.to_owned(), to });
+    Some(match (advice.next()?, advice.next()) {
+        (only, None) => Message::new(", ") + only,
+        (one, Some(other)) => {
+            Message::new(" and the month comes first, ") + one + "; if the day comes first, " + other
+        }
+    })
 }
 
 fn is_duplicate(error: &Error) -> bool {

@@ -2,12 +2,13 @@
 
 use std::sync::Mutex;
 
-use hollowcast::advice::{Advice, Message};
+use hollowcast::advice::Message;
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
-use hollowcast::schema::{Field, Logical, Schema, StructIndex, Type};
+use hollowcast::schema::{Field, Schema, StructIndex, Type};
 use hollowcast::wire::{KeyPlan, StructReader};
 use hollowcast::{Error, ErrorKind, State};
 
+use super::remedies::{pattern_advice, usual_patterns};
 use super::types::TypeInput;
 use super::{Content, InputOptions};
 use crate::ingest::{Delivery, Format, deliver};
@@ -110,19 +111,19 @@ impl<'s> Pairs<'s> {
     fn note(&self, type_name: &str, least: usize) -> Option<Message> {
         let (old, new) =
             self.lost_zeros().or_else(|| self.respelled()).filter(|_| self.texts.len() >= least)?;
-        let column = self.fields.1.shown_name().to_owned();
+        let column = self.fields.1.shown_name();
         let facts = Message::new(format!(
             "column {column} of {type_name} changes its spelling: {old:?} becomes {new:?}; \
              if a spreadsheet has saved the file, export it again from its source"
         ));
-        Some(match Logical::Date.normalized(old) {
-            Ok(_) => {
-                facts
-                    + ", or "
-                    + Advice::ColumnType { column, to: "date(%m/%d/%Y)".to_owned() }
-                    + " with the new pattern"
-            }
-            Err(_) => facts,
+        let mut patterns = usual_patterns(new);
+        patterns.retain(|(_, pattern)| self.texts.iter().all(|(_, new)| pattern.plain(new).is_ok()));
+        // A pattern that gives other dates than the stored ones is only named as one of two readings.
+        let restores =
+            patterns.iter().any(|(_, pattern)| pattern.plain(new).is_ok_and(|plain| plain == *old));
+        Some(match pattern_advice(column, patterns).filter(|_| restores) {
+            Some(advice) => facts + "; if the new spelling is intended" + advice,
+            None => facts,
         })
     }
 
