@@ -72,7 +72,9 @@ pub(crate) use partition::observe_partitions;
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
 pub use table::{Delimiter, TextOptions};
-pub(crate) use table::{Expected, Layout, Remarks, ShortRows, first_rows, is_null_word, plain_duration};
+pub(crate) use table::{
+    Expected, Layout, Remarks, first_rows, has_two_readings, is_null_word, plain_duration,
+};
 #[doc(hidden)]
 pub use {encode::ObjectEncoder, encode::encode_with_note, encode::number_bits, observe::ObjectObserver};
 

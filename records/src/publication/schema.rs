@@ -108,6 +108,7 @@ impl SchemaSearch<'_> {
             let files = observe_each(&input.sources, &outlook, &bytes_read, remarks);
             remarks.take_notes().into_iter().for_each(|note| self.tell(note.into_data()));
             input.doubts.get_or_init(|| std::mem::take(&mut remarks.doubts));
+            input.header_lines.get_or_init(|| remarks.header_lines.take());
             input.long_numbers.get_or_init(|| std::mem::take(&mut remarks.long_numbers));
             let mut files = files.map_err(|error| input.naming_members(error.into()))?;
             let respelled = self.newest.and_then(|newest| respelling_notes(input, self.options, newest));

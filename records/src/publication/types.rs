@@ -48,6 +48,8 @@ pub(super) struct TypeInput {
     pub(super) long_numbers: OnceLock<LongNumbers>,
     /// The notes on rows and cells with two readings, once the files were inspected.
     pub(super) doubts: OnceLock<Vec<Message>>,
+    /// The number of lines above the first record, if the inspection has found further header rows.
+    pub(super) header_lines: OnceLock<Option<u64>>,
     /// The records, if the inspection of the files could compare them with the stored ones.
     pub(super) restatement: OnceLock<Restatement>,
     /// Receives the notes that only the new version shows.

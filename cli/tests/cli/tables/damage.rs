@@ -42,7 +42,7 @@ fn no_record_becomes_a_footer_without_a_note() {
         "id,a,b\n1,x,y\n2,x\n3,y\n",
         "id,n\na,1\nTotal,1\nb,2\n",
         "id,n\na,1\ngreen tea,\n# end\n",
-        "id,n\na,1\nTotal Energies,2\nSum,3\n",
+        "id,n\na,1\nTotalEnergies,2\nSum,3\n",
     ] {
         first("1.csv", content, &["--skip-footer=2"]).1.fails(0, &["skip fewer lines"]);
     }

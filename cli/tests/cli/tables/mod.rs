@@ -15,6 +15,7 @@ mod omitted;
 mod pasted;
 mod pipes;
 mod proposals;
+mod reports;
 mod shipped;
 mod titles;
 mod whole_file;

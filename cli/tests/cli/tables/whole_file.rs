@@ -233,7 +233,8 @@ mod busy {
         for footer in ["Total,2,3\nPrinted on Monday,,", "Report total,2,3\n", "End of report,,\n"] {
             all_advice_gives(&format!("id,n,m\na1,,\nb2,2,3\n{footer}"), expected);
         }
-        all_advice_gives(&format!("id,n,m\na1,,\nb2,2,3\n{}", "* see the terms\n".repeat(30)), expected);
+        let long = format!("id,n,m\na1,,\nb2,2,3\n{}", "* see the terms\n".repeat(30));
+        proposes("1.csv", long, &[], "--skip-footer 30 --key id", expected);
     }
 
     #[test]
@@ -267,7 +268,7 @@ mod busy {
             ("id,n\na,1\nGreen teas\nb,2\n", ["--short-rows", "if line 3 is no record"]),
             ("id,a,n\nx,one\ntwo,5\ny,b,2\n", ["--short-rows", "goes on in the next line"]),
             ("id,n\na,1\nb,2\nTotal,3\n", ["counts as a record", "--skip-footer 1"]),
-            ("id,n\na,1\nEarl Grey,2,5\n", ["part of the footer", "if it is a record"]),
+            ("id,n\na,1\nEarl Grey,2,5\n", ["--skip-footer 1", "if it is a record"]),
             ("id,land,n\n1,NA,NA\n2,KE,5\n", ["--null land=NA", "--column land=Text"]),
             ("id,a\n1,NULL\n2,x\n", ["--null a=NULL", "--column a=Text"]),
             ("id,a,n\n1,NULL,NULL\n2,\"NULL\",5\n", ["with and without quotes", "empty the cells"]),

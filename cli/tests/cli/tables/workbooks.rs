@@ -171,7 +171,8 @@ fn a_sheet_omits_columns_and_shows_a_record_in_its_footer() {
         sheet(&["id|cost|name", "1|5|Assam", "2|6|Mate"]),
         &["--skip-footer=1", "--omit=cost"],
     );
-    result.fails(0, &["1.xlsx:3", "\"2,6,Mate\"", "skip fewer lines"]);
+    result.fails(0, &["1.xlsx:3", "skip fewer lines"]);
+    assert!(!result.stderr.contains("Mate"), "{result:?}");
     assert_eq!(records(&sandbox), "{'id':1,'name':'Assam'}");
 }
 

@@ -2,15 +2,15 @@
 
 use hollowcast::advice::{Advice, Message};
 
-use super::block::Block;
 use super::column::Column;
 use super::escapes::decode;
 use super::expected::folded;
 use super::header_faults::{if_title, refusal};
+use super::lines::cells_of;
 use super::names::{Name, names_of};
-use super::preamble::Preamble;
+use super::preamble::{Preamble, comment_prefix};
 use super::rows::{Cell, Form, Rows};
-use super::short_rows::if_short;
+use super::spelling::CellKind;
 use super::survey::Sample;
 use super::{Dialect, Expected};
 use crate::ingest::chunks::{Chunk, ChunkReader};
@@ -32,9 +32,11 @@ pub(in crate::ingest) struct Header {
     pub(super) first_record: Option<(u64, Option<String>)>,
     /// The beginnings of the cells of the first record, including omitted ones.
     pub(super) first_cells: Vec<String>,
+    /// The position of the last number in the first record.
+    pub(super) number_position: Option<usize>,
     pub(super) dialect: Dialect,
     /// The header as the file has it.
-    written: String,
+    pub(super) written: String,
     /// For each cell of the header, whether it has a column. The others are omitted, or have no name and must have no values.
     is_used: Vec<bool>,
     /// The positions of the cells that the options leave out. They may have values.
@@ -60,8 +62,6 @@ pub(in crate::ingest) struct OddRows {
     pub(super) blank: u64,
     /// The first line that repeats the header, as in files that were joined, and whether it was skipped.
     pub(super) header: Option<(u64, bool)>,
-    /// The rows above the first empty line, below which a footer or another table may begin.
-    pub(super) block: Block,
 }
 
 impl Header {
@@ -152,6 +152,7 @@ impl Header {
     /// Notes the first row below the header. If it spells the given names, it is the header.
     fn meet_first_row(&mut self, line: u64, rows: &Rows<'_>) {
         self.first_cells = rows.cells.iter().map(|cell| Sample::new(line, cell.text.trim()).text).collect();
+        self.number_position = self.first_cells.iter().rposition(|cell| CellKind::of(cell).is_number());
         if !self.has_given_names || self.line > 0 {
             self.first_record = Some((line, None));
             return;
@@ -225,6 +226,7 @@ impl Header {
             has_given_names: false,
             first_record: None,
             first_cells: Vec::new(),
+            number_position: None,
             omitted,
             own_names,
             copies,
@@ -266,6 +268,17 @@ impl Header {
         &self,
         source: &Source,
         chunk: &Chunk,
+        each: impl FnMut(u64, &[Cell<'_>]) -> Result<(), Fault>,
+    ) -> Result<OddRows, InputError> {
+        self.inspect_each_row(source, chunk, |_, _| {}, each)
+    }
+
+    /// Runs [`Header::for_each_row`], and first shows each row that is not blank to `inspect` as the file has it.
+    pub(super) fn inspect_each_row<'c>(
+        &self,
+        source: &Source,
+        chunk: &'c Chunk,
+        mut inspect: impl FnMut(u64, &Rows<'c>),
         mut each: impl FnMut(u64, &[Cell<'_>]) -> Result<(), Fault>,
     ) -> Result<OddRows, InputError> {
         let (mut rows, mut odd) =
@@ -280,7 +293,7 @@ impl Header {
                 odd.blank += u64::from(rows.cells.len() > 1);
                 continue;
             }
-            odd.block.add(line, rows.last_line());
+            inspect(line, &rows);
             let (written, after_mark) = (rows.written(), rows.written().strip_prefix('\u{feff}'));
             let unmarked = after_mark.unwrap_or(written);
             if unmarked == self.written {
@@ -315,6 +328,23 @@ impl Header {
         Ok(odd)
     }
 
+    /// Whether a row is written exactly like the header.
+    #[inline]
+    pub(super) fn is_repeated_in(&self, row: &str) -> bool {
+        row.strip_prefix('\u{feff}').unwrap_or(row) == self.written
+    }
+
+    /// Returns the usual prefix of comments with which a row begins, if that prefix would skip the row.
+    pub(super) fn comment_in(&self, row: &str) -> Option<&'static str> {
+        let prefix = comment_prefix(row.strip_prefix('"').filter(|_| self.dialect.is_sheet).unwrap_or(row));
+        prefix.filter(|prefix| prefix.as_bytes() != [self.dialect.delimiter.byte()])
+    }
+
+    /// Returns a row for a message. The quotes around the texts of a sheet are not the user's.
+    pub(super) fn plain_text(&self, row: &str) -> String {
+        if self.dialect.is_sheet { cells_of(self.dialect, row).join(",") } else { row.to_owned() }
+    }
+
     pub(super) fn name_at(&self, position: usize) -> Option<&str> {
         let before = self.is_used.iter().take(position).filter(|is_used| **is_used).count();
         self.is_used.get(position)?.then(|| self.columns[before].name.as_str())
@@ -335,7 +365,7 @@ impl Header {
         let has_padding = found == self.usual_width && found > expected && stray.is_none();
         let least = if source.table().options.short_rows { 1 } else { self.named_width };
         if !(self.dialect.is_sheet || has_padding || (least..=expected).contains(&found)) {
-            // Refusals are stored with the dataset, so they must not quote the values of omitted columns.
+            // The row has the values of omitted columns.
             let found_text = if source.omitted().any(|(_, is_seen)| is_seen) {
                 found.to_string()
             } else {
@@ -351,7 +381,9 @@ impl Header {
                 {
                     error.advising(if_plain_quotes())
                 }
-                _ if found < expected => error.advising(if_short()),
+                _ if found < expected => {
+                    error.advising(Message::new("if rows leave out their last cells, ") + Advice::ShortRows)
+                }
                 _ => error,
             });
         }

@@ -1,9 +1,14 @@
 //! The advice on a first row that is no header, or may be none.
 
+use std::collections::HashSet;
+use std::ops::ControlFlow;
+
 use hollowcast::advice::{Advice, Message};
 
 use super::Header;
-use super::preamble::{Preamble, comment_prefix};
+use super::expected::folded;
+use super::lines::{cells_of, scan};
+use super::preamble::{Preamble, comment_prefix, is_record};
 use super::spelling::CellKind;
 use super::survey::Seen;
 use crate::ingest::error::shown;
@@ -67,6 +72,44 @@ pub(super) fn note_on_header(source: &Source, header: &Header, columns: &[Seen])
         header.line
     );
     Some(Message::new(facts) + if_no_header())
+}
+
+/// Warns of a skipped line that the given names replace, if it is a record or has the names in another order.
+pub(super) fn note_on_replaced_header(
+    source: &Source,
+    header: &Header,
+) -> Result<Option<Message>, InputError> {
+    let (skipped, mut note) = (source.table().options.skip_lines, None);
+    if !header.has_given_names || header.line > 0 || skipped == 0 {
+        return Ok(None);
+    }
+    let names: Vec<_> = header.names().map(|name| folded(name)).collect();
+    scan(source, |line| {
+        let text = String::from_utf8_lossy(&line.text);
+        let (cells, mut seen) = (cells_of(header.dialect, &text), HashSet::new());
+        let positions = cells.iter().filter_map(|cell| names.iter().position(|name| *name == folded(cell)));
+        let is_in_order = positions.filter(|at| seen.insert(*at)).is_sorted();
+        let cited = || source.cite(line.number, "line", &[&header.plain_text(&text)]);
+        if line.number <= skipped && !is_in_order {
+            let remedy = "if the columns have moved, give the names in this order";
+            note = Some(
+                cited()
+                    + " has the given names in another order, so values may get the wrong fields; "
+                    + remedy,
+            );
+        } else if line.number == skipped
+            && seen.is_empty()
+            && cells.len() == header.width()
+            && is_record(cells.into_iter())
+        {
+            note = Some(
+                cited()
+                    + " is skipped as the header, but looks like a record; if it is one, skip fewer lines",
+            );
+        }
+        if line.number >= skipped { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    })?;
+    Ok(note.map(Message::new))
 }
 
 /// Whether a name and a cell below it are both numbers, dates, addresses or host names.

@@ -4,10 +4,11 @@ use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
 use std::ops::ControlFlow;
 
+use super::Dialect;
 use crate::ingest::{BytesRead, InputError, Source};
 
 /// Number of bytes that are kept of a line.
-const KEPT_BYTES: usize = 4096;
+pub(super) const KEPT_BYTES: usize = 4096;
 
 /// A line, or a row of a sheet.
 #[derive(Default)]
@@ -50,14 +51,18 @@ fn footer_start(source: &Source, count: u64) -> Result<u64, InputError> {
     Ok(footer.front().map_or(0, |(_, start)| *start))
 }
 
-/// Returns the number of lines from `first` to the last one with content.
-pub(super) fn count_from(source: &Source, first: u64) -> Result<u64, InputError> {
-    let mut last = first;
-    scan(source, |line| {
-        last = last.max(line.number);
-        ControlFlow::Continue(())
-    })?;
-    Ok(last - first + 1)
+/// Splits a line that need not be valid CSV. There is at least one cell.
+pub(super) fn cells_of(dialect: Dialect, line: &str) -> Vec<&str> {
+    let (delimiter, mut is_quoted, mut may_open) = (char::from(dialect.delimiter.byte()), false, true);
+    let cells = line.split(|character| {
+        if dialect.has_quotes && character == '"' && may_open {
+            is_quoted = !is_quoted;
+        } else if !is_quoted {
+            may_open = character == delimiter || may_open && character == ' ';
+        }
+        character == delimiter && !is_quoted
+    });
+    cells.map(|cell| cell.trim_matches([' ', '"'])).collect()
 }
 
 /// Runs `each` on the lines that have content, until it breaks.

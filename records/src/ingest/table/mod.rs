@@ -2,8 +2,10 @@
 //!
 //! A [`Dialect`] tells how a file is written. The [`RowCutter`] checks the syntax and finds the ends of chunks, [`Rows`] splits a chunk into cells, and the
 //! [`Header`] gives the cells their columns and the plain spelling of their values. [`survey`] is the first pass. A sheet is converted to CSV once.
+//!
+//! The first pass also collects an [`outline`] of the rows. [`row_kind`] classifies them, and [`findings`] derives all
+//! advice on rows from their kinds. Only [`title`] and [`preamble`] decide anything about a row.
 
-mod block;
 mod cell_notes;
 mod column;
 mod cutter;
@@ -13,29 +15,26 @@ mod dialect;
 mod escape_style;
 mod escapes;
 mod expected;
-mod footer;
+mod findings;
 mod header;
 mod header_faults;
 mod inline_comments;
-mod last_rows;
 mod layout;
 mod lines;
 mod marks;
 mod names;
 mod null_notes;
 mod options;
+mod outline;
 mod preamble;
 mod remarks;
 mod row_faults;
+mod row_kind;
 mod rows;
 mod sample;
 mod short_number;
-mod short_rows;
 mod sieve;
-mod skipped_rows;
 mod spelling;
-mod stray_rows;
-mod subheader;
 mod survey;
 mod texts;
 mod title;
@@ -52,9 +51,9 @@ pub(super) use lines::above_footer;
 pub use options::TextOptions;
 pub(crate) use remarks::Remarks;
 pub(super) use row_faults::explain_row;
+pub(crate) use row_faults::has_two_readings;
 pub(super) use rows::{Cell, Rows, for_each_row, utf8};
 pub(crate) use sample::first_rows;
-pub(crate) use short_rows::ShortRows;
 pub(super) use sieve::sifted;
 pub(super) use spelling::{CellKind, is_too_precise, without_thousands};
 pub(crate) use spelling::{is_null_word, plain_duration};

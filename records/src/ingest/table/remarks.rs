@@ -10,11 +10,10 @@ use super::Header;
 use super::cell_notes::Cells;
 use super::column::Column;
 use super::expected::{Kind, folded};
-use super::header_faults::{if_no_header, note_on_header};
+use super::findings::Findings;
+use super::header_faults::{if_no_header, note_on_header, note_on_replaced_header};
 use super::inline_comments::InlineComments;
-use super::last_rows::{note_on_empty_line, note_on_last_row};
 use super::preamble::is_record;
-use super::subheader::Subheader;
 use super::survey::{Sample, Survey};
 use crate::ingest::encoding::utf8_sample;
 use crate::ingest::error::shown;
@@ -27,6 +26,8 @@ pub(crate) struct Remarks {
     notes: Vec<Message>,
     /// The notes on rows and cells with two readings, between which only the user can choose.
     pub(crate) doubts: Vec<Message>,
+    /// The number of lines above the first record, if a table has further header rows.
+    pub(crate) header_lines: Option<u64>,
     /// The subjects of the notes. Many files of one kind get each note once.
     subjects: HashSet<(&'static str, String)>,
     misfits: Vec<Misfit>,
@@ -129,24 +130,17 @@ impl Remarks {
         survey: &Survey,
     ) -> Result<(), InputError> {
         let (file, settings) = (source.name(), source.table());
-        let subheader = Subheader::find(source, header, &survey.columns);
-        if let Some(subheader) = &subheader {
-            self.doubt("another header", "", subheader.note(source, header, &survey.columns));
-        }
-        // The notes on footers share a topic, so that a file gets only the first.
-        if let Some(note) = note_on_empty_line(source, header, survey)? {
-            self.doubt("footer", "", note);
-        }
+        let findings = Findings::of(source, header, &survey.outline);
+        let (header_lines, note) = findings.further_headers(&survey.columns).unzip();
+        self.header_lines = self.header_lines.or(header_lines);
+        let notes = note
+            .map(|note| ("another header", note))
+            .into_iter()
+            .chain(findings.notes(survey.records.side.count));
         for (topic, note) in
-            survey.stray_rows.notes(source, header, (survey.records.side.count, &survey.columns))?
+            notes.chain(note_on_replaced_header(source, header)?.map(|note| ("skipped header", note)))
         {
             self.doubt(topic, "", note);
-        }
-        if let Some(note) = note_on_last_row(source, header, survey)? {
-            self.doubt("footer", "", note);
-        }
-        for (topic, note) in super::skipped_rows::notes(source, header)? {
-            self.doubt(topic, "", Message::new(note));
         }
         if let Some(note) = survey.backslashes.note(source, header.dialect) {
             self.note("escapes", "", note);
@@ -182,7 +176,8 @@ impl Remarks {
         if settings.expected.key.is_empty() {
             self.about_keyless(file, header, survey);
         }
-        if let Some(note) = note_on_header(source, header, &survey.columns).filter(|_| subheader.is_none()) {
+        if let Some(note) = note_on_header(source, header, &survey.columns).filter(|_| header_lines.is_none())
+        {
             self.note("header", "", note);
         }
         for (column, word) in settings.nulls.iter().filter_map(|null| null.split_once('=')) {
@@ -192,7 +187,7 @@ impl Remarks {
                 self.note("null", column, note.into());
             }
         }
-        self.about_columns(source, header, survey, subheader.as_ref());
+        self.about_columns(source, header, survey, header_lines);
         Ok(())
     }
 
@@ -201,7 +196,7 @@ impl Remarks {
         source: &Source,
         header: &Header,
         survey: &Survey,
-        subheader: Option<&Subheader>,
+        header_lines: Option<u64>,
     ) {
         let columns = || header.columns.iter().zip(&survey.columns);
         let with_points = columns().filter(|(column, seen)| {
@@ -210,7 +205,8 @@ impl Remarks {
         });
         let with_points = with_points.map(|(column, _)| column).min_by_key(|column| column.kind.is_none());
         for (column, seen) in columns() {
-            let is_explained = subheader.is_some_and(|it| it.has_first_text_of(seen));
+            let is_explained =
+                header_lines.zip(seen.text.as_ref()).is_some_and(|(lines, cell)| cell.line <= lines);
             let cells = Cells { source, header, column, seen, with_points };
             let on_type =
                 cells.note_on_type().filter(|_| !is_explained).or_else(|| cells.note_on_changed_digits());

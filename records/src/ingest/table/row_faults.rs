@@ -1,21 +1,14 @@
 //! Explains a row that does not fit the header: a comment, a footer, or an escaped delimiter.
 
-use std::ops::ControlFlow;
-
 use hollowcast::advice::{Advice, Message};
 
 use super::Header;
 use super::escape_style::EscapeStyle;
-use super::footer::{LineKind, cells_of};
+use super::findings::Findings;
 use super::header_faults::if_no_header;
 use super::inline_comments::InlineComments;
-use super::lines::scan;
-use super::preamble::comment_prefix;
-use super::short_rows::ShortRows;
+use super::outline::Outline;
 use crate::ingest::{InputError, Source};
-
-/// The largest number of lines with content in a footer.
-const FOOTER_LINES: usize = 20;
 
 /// Replaces the general advice of an error by the cause that the file shows, if it shows one. No other reader of `source` may be open.
 pub(in crate::ingest) fn explain_row(source: &Source, header: &Header, error: InputError) -> InputError {
@@ -33,74 +26,45 @@ pub(in crate::ingest) fn explain_row(source: &Source, header: &Header, error: In
     cause.or(general).into_iter().fold(plain, InputError::advising)
 }
 
-fn cause(source: &Source, header: &Header, first: u64, general: Option<&Message>) -> Option<Message> {
-    let delimiter = char::from(header.dialect.delimiter.byte());
-    let (mut lines, mut last, mut has_quoted_cells) = (Vec::new(), first, false);
-    let scanned = scan(source, |line| {
-        let text = String::from_utf8_lossy(&line.text);
-        has_quoted_cells = has_quoted_cells
-            || text
-                .split(delimiter)
-                .any(|cell| cell.len() > 1 && cell.starts_with('"') && cell.ends_with('"'));
-        if line.number >= first {
-            lines.push(text.into_owned());
-            last = line.number;
-        }
-        if lines.len() > FOOTER_LINES { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-    });
-    let (line, options) = (lines.first()?, &source.table().options);
+/// Whether only the user can say what the rows that do not fit the header of a table are.
+pub(crate) fn has_two_readings(source: &Source) -> bool {
+    let Ok(header) = Header::read(source, source.expected()) else { return true };
+    Outline::read(source, &header, 0)
+        .map_or(true, |outline| Findings::of(source, &header, &outline).has_two_readings())
+}
+
+fn cause(source: &Source, header: &Header, line: u64, general: Option<&Message>) -> Option<Message> {
+    let outline = Outline::read(source, header, line).ok()?;
+    let findings = Findings::of(source, header, &outline);
+    let text = &outline.rows.iter().find(|row| row.line >= line)?.text;
     let advises = |advice: Advice| general.is_some_and(|general| general.advice().any(|it| *it == advice));
-    let and_general =
-        |cause: Message| general.iter().fold(cause, |cause, general| cause + "; " + (*general).clone());
-    if let Some(prefix) = comment_prefix(line.trim_start_matches('"')) {
-        // In a table of colours, all rows begin with the mark.
-        let is_usual = header.first_record.as_ref().is_some_and(|it| it.0 < first)
-            && header.first_cells.first().is_some_and(|it| it.starts_with(prefix));
-        if !is_usual || line.starts_with(&format!("{prefix} ")) {
-            return Some(Message::new("if the line is a comment, ") + Advice::Comment(prefix.to_owned()));
-        }
-    }
-    let may_have_comment = !options.inline_comments && !advises(Advice::ShortRows);
-    if let Some(advice) =
-        InlineComments::of(source).filter(|_| may_have_comment).and_then(|it| it.advice(line))
-    {
-        return Some(advice);
-    }
-    if let Some(advice) = escapes(source, header, (first, line), advises(Advice::ShortRows)) {
-        return Some(advice);
-    }
-    let lacks = |key: &String| header.names().all(|name| name != key);
-    if !header.has_given_names && source.table().expected.key.iter().any(lacks) {
-        return Some(and_general(if_no_header()));
-    }
-    let footer = Message::new("if a footer begins here, ") + Advice::SkipFooter(last - first + 1);
-    let is_end = scanned.is_ok() && lines.len() <= FOOTER_LINES;
-    let has_text = |line: &String| line.split(delimiter).next().is_some_and(|cell| cell.trim().contains(' '));
-    let is_misfit = |line: &String| match cells_of(header, line).len() {
-        cells if cells > header.width() => has_text(line),
-        cells => cells < header.width(),
+    let is_short = advises(Advice::ShortRows);
+    let inline_comment = || {
+        InlineComments::of(source)
+            .filter(|_| !source.table().options.inline_comments && !is_short)?
+            .advice(text)
     };
-    let kinds = || lines.iter().map(|line| LineKind::of(header, line));
-    match kinds().max().filter(|_| is_end) {
-        Some(LineKind::Footer) => Some(footer),
-        Some(LineKind::Unclear) if lines.iter().all(is_misfit) => Some(match general {
-            // On its own, the option for short rows would make records of the lines that clearly are none.
-            _ if advises(Advice::ShortRows) && kinds().any(|kind| kind == LineKind::Footer) => {
-                footer + "; if it begins later, skip fewer lines, and also " + Advice::ShortRows
-            }
-            // The advice that drops nothing comes first.
-            Some(general) => general.clone() + "; " + footer,
-            None => Message::new("if it is a record, correct it; ") + footer,
-        }),
-        _ if advises(Advice::ShortRows) => {
-            ShortRows::of(source, header).and_then(|it| it.advice(source)).ok()
-        }
-        // Without quotes, the quoted cells would keep theirs.
-        _ if advises(Advice::NoQuotes) && has_quoted_cells && !header.may_lack_quotes() => {
-            Some("put the whole cell in double quotes, and write each one inside it twice".into())
-        }
-        _ => None,
-    }
+    let no_header = || {
+        let lacks = |key: &String| header.names().all(|name| name != key);
+        (!header.has_given_names && source.expected().key.iter().any(lacks))
+            .then(|| general.iter().fold(if_no_header(), |cause, general| cause + "; " + (*general).clone()))
+    };
+    // Without quotes, the quoted cells would keep theirs.
+    let stray_quote = || {
+        let mut cells =
+            outline.rows.iter().flat_map(|row| row.text.split(char::from(header.dialect.delimiter.byte())));
+        let has_quoted_cells = header.written.starts_with('"')
+            || cells.any(|cell| cell.len() > 1 && cell.starts_with('"') && cell.ends_with('"'));
+        (advises(Advice::NoQuotes) && has_quoted_cells && !header.may_lack_quotes())
+            .then(|| "put the whole cell in double quotes, and write each one inside it twice".into())
+    };
+    findings
+        .if_comment(line)
+        .or_else(inline_comment)
+        .or_else(|| escapes(source, header, (line, text), is_short))
+        .or_else(no_header)
+        .or_else(|| findings.readings(line, general))
+        .or_else(stray_quote)
 }
 
 /// Advises the escapes that would read a line.

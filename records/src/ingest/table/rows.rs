@@ -39,6 +39,12 @@ pub(super) enum Form {
     Number(ShortNumber),
 }
 
+impl<'a> From<&'a str> for Cell<'a> {
+    fn from(text: &'a str) -> Self {
+        Self { text: text.into(), form: Form::Plain }
+    }
+}
+
 impl Cell<'_> {
     /// Returns the text, which is empty for null.
     #[inline]

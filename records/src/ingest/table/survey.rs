@@ -10,12 +10,12 @@ use super::escapes::Backslashes;
 use super::expected::Kind;
 use super::header::OddRows;
 use super::inline_comments::InlineComments;
+use super::outline::Outline;
 use super::rows::{Cell, Form};
 use super::spelling::{
     CellKind, begins_like_date, from_decimal_comma, has_three_decimals, is_clearly_text, is_dressed_number,
     is_too_precise, without_thousands,
 };
-use super::stray_rows::StrayRows;
 use super::texts::Texts;
 use super::{Header, Remarks, explain_row};
 use crate::ingest::chunks::{Chunk, ChunkReader, process};
@@ -97,7 +97,7 @@ pub(super) struct Survey {
     pub(super) records: ObjectShape,
     pub(super) columns: Vec<Seen>,
     pub(super) odd_rows: OddRows,
-    pub(super) stray_rows: StrayRows,
+    pub(super) outline: Outline<'static>,
     pub(super) backslashes: Backslashes,
     pub(super) inline_comment: Option<Sample>,
 }
@@ -135,7 +135,14 @@ pub(in crate::ingest) fn survey(
             }
             Ok(())
         };
-        part.odd_rows = header.for_each_row(source, chunk, add)?;
+        let mut outline = Outline::default();
+        part.odd_rows = header.inspect_each_row(
+            source,
+            chunk,
+            |line, rows| outline.add(&header, (line, rows.last_line()), rows.written().into(), &rows.cells),
+            add,
+        )?;
+        part.outline = outline.finish(&header);
         Ok((part, restated.map(ChunkRestater::finish)))
     };
     let mut all = Survey::new(&header);
@@ -143,10 +150,13 @@ pub(in crate::ingest) fn survey(
         if let (Some(restater), Some(part)) = (&restater, restated) {
             restater.add(&part);
         }
-        all.merge(part);
+        all.merge(&header, part);
         Ok(())
     };
     process(source, bytes_read, || (), work, merge).map_err(|error| explain_row(source, &header, error))?;
+    if source.table().options.comment.is_some() || source.table().options.skip_footer > 0 {
+        all.outline.add_remaining_lines(source, &header)?;
+    }
     find_twins(source, &header, &mut all.columns)?;
     for (column, seen) in header.columns.iter().zip(&mut all.columns) {
         seen.text.take_if(|_| expected.is_given(&column.name));
@@ -187,7 +197,7 @@ impl Survey {
                 .map(|column| Seen { digit_check, texts: Texts::new(column.kind), ..Seen::default() })
                 .collect(),
             odd_rows: OddRows::default(),
-            stray_rows: StrayRows::default(),
+            outline: Outline::default(),
             backslashes: Backslashes::default(),
             inline_comment: None,
         }
@@ -198,19 +208,15 @@ impl Survey {
         for ((seen, column), cell) in self.columns.iter_mut().zip(&header.columns).zip(cells) {
             seen.add(column.kind, cell, place);
         }
-        let has_numbers =
-            self.columns.first().is_some_and(|seen| seen.shape.integer.count >= seen.shape.text.count.max(1));
-        self.stray_rows.add(header, place.line, cells, has_numbers);
     }
 
-    fn merge(&mut self, later: Self) {
-        self.stray_rows.merge(later.stray_rows);
+    fn merge(&mut self, header: &Header, later: Self) {
+        self.outline.merge(header, later.outline);
         self.backslashes.merge(later.backslashes);
         self.inline_comment = self.inline_comment.take().or(later.inline_comment);
         self.records.merge(later.records);
         self.odd_rows.blank += later.odd_rows.blank;
         self.odd_rows.header = self.odd_rows.header.or(later.odd_rows.header);
-        self.odd_rows.block.merge(later.odd_rows.block);
         self.columns.iter_mut().zip(later.columns).for_each(|(seen, later)| seen.merge(later));
     }
 }

@@ -19,8 +19,8 @@ use hollowcast::wire::StructReader;
 use super::key_advice::KeySample;
 use super::{Input, Records, Typed};
 use crate::ingest::{
-    ENTRIES, Expected, Format, Layout, ShortRows, Source, Suggestion, is_null_word, key_field, row_names,
-    skipped_members,
+    ENTRIES, Expected, Format, Layout, Source, Suggestion, has_two_readings, is_null_word, key_field,
+    row_names, skipped_members,
 };
 use attempt::Amendment;
 pub use attempt::Attempt;
@@ -112,7 +112,7 @@ impl Attempt {
             };
             let (sample, records, notes) = match result {
                 Ok(found) => Some(found).filter(|(sample, ..)| sample.is_complete && sample.records > 0)?,
-                Err(error) if self.doubts_short_rows(&error.message(), open) => {
+                Err(error) if self.doubts_rows(&error.message(), open) => {
                     return Some(Proposal::undecided(error.message()));
                 }
                 Err(error) => {
@@ -143,10 +143,10 @@ impl Attempt {
         None
     }
 
-    /// Whether an error advises to read short rows that may be no records.
-    fn doubts_short_rows(&self, message: &Message, open: Open<'_>) -> bool {
-        let is_clear = |file: &Typed<Source>| file.value.is_json() || ShortRows::are_records(&file.value);
-        message.advice().any(|advice| *advice == Advice::ShortRows)
+    /// Whether an error advises to read or to skip rows that may or may not be records.
+    fn doubts_rows(&self, message: &Message, open: Open<'_>) -> bool {
+        let is_clear = |file: &Typed<Source>| file.value.is_json() || !has_two_readings(&file.value);
+        message.advice().any(|advice| matches!(advice, Advice::ShortRows | Advice::SkipFooter(_)))
             && !self.sources(open).is_ok_and(|files| files.iter().all(is_clear))
     }
 
@@ -234,7 +234,7 @@ impl Attempt {
     /// Without advice that helps, this gives up a guessed key, and then the fields of JSON.
     fn follow_error(&mut self, message: &Message, source: &Source) -> Option<()> {
         // Lines that the layout has not skipped may be records.
-        let skips = matches!(message.advice().next(), Some(Advice::SkipLines(_)));
+        let skips = message.advice().any(|advice| matches!(advice, Advice::SkipLines(_)));
         if self.follow_path(message, source).is_some() || (!skips && self.follow(message).is_some()) {
             return Some(());
         }
@@ -261,17 +261,19 @@ impl Attempt {
         {
             self.advise(Advice::ColumnType { column: "value".to_owned(), to: "map".to_owned() });
         }
+        let header_lines = input.header_lines.get().copied().flatten();
+        // A first row with unnamed columns may be a title, and the row below it the real header.
+        let has_all_names = layout.names.iter().skip(1).all(|name| !name.is_empty());
+        if let Some(lines) = header_lines.filter(|lines| layout.header.is_some_and(|line| line < *lines))
+            && has_all_names
+            && self.amend(Amendment::Names(layout.names.clone())).is_some()
+            && self.advise(Advice::SkipLines(lines)).is_some()
+        {
+            // The notes may be about the cells of these rows.
+            return true;
+        }
         for note in notes {
             match note.advice().collect::<Vec<_>>()[..] {
-                [Advice::SkipLines(lines), Advice::Names, ..]
-                    if layout.header.is_some_and(|line| line < *lines) =>
-                {
-                    let named = self.amend(Amendment::Names(layout.names.clone()));
-                    // The other notes may be about the cells of these rows.
-                    if named.and_then(|()| self.advise(Advice::SkipLines(*lines))).is_some() {
-                        break;
-                    }
-                }
                 // Advice after a word for null would be an alternative to it.
                 [.., Advice::NullWord(_)] => self.follow_nulls(note),
                 [advice @ Advice::ColumnType { column, to }]
