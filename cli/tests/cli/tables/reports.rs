@@ -127,6 +127,18 @@ mod busy {
     }
 
     #[test]
+    fn records_of_another_sort_are_no_footer() {
+        for count in [3, 300] {
+            let rows = |prefix: &str| {
+                (0..count).map(|id| format!("{prefix}{id},{prefix}{id}\n")).collect::<String>()
+            };
+            let result =
+                first("1.csv", format!("id,last\n{}{}", rows("10.0.0."), rows("2c0f::")), &[]).1.succeeds();
+            assert!(!result.stderr.contains("counts as a record"), "{result:?}");
+        }
+    }
+
+    #[test]
     fn among_many_records_a_sum_gets_a_note_and_a_name_does_not() {
         let films = |from| (from..from + 200).map(|id| format!("Part {id},1,2.5\n")).collect::<String>();
         for (label, is_sum) in [

@@ -204,7 +204,9 @@ fn classify(header: &Header, facts: &RowFacts<'_>, above: &RowsAbove) -> RowKind
         Some((RowKind::Footnote, _)) if is_alone && has_columns && !has_digits => true,
         _ if above.records < MIN_RECORDS => false,
         _ if row.is_below_gap && !above.has_gaps => stands_apart,
-        _ => !is_familiar && is_odd,
+        // Several such rows are records of another sort, as when IPv6 addresses follow IPv4 addresses.
+        Some((RowKind::Trailer, _)) if !(is_alone && has_columns) => false,
+        _ => !is_familiar && is_odd && !row.follows_dropped,
     };
     let is_unclear = match row.width > header.width() {
         true => !is_familiar || label.contains(' '),
@@ -288,6 +290,7 @@ mod tests {
             ("Source: the shop,,\nShop,,", &[Footnote, Trailer]),
             ("(2 rows)", &[Footnote]),
             ("EOF,,", &[Trailer]),
+            ("a::1,x,4\na::2,x,5", &[Trailer, Record]),
             ("\nAverage,,4\nMax,,5", &[Trailer, Trailer]),
             ("\nMate,3,4", &[Record]),
             ("Mate,3\nPuer,4", &[Unclear, Record]),
