@@ -209,7 +209,7 @@ fn classify(header: &Header, facts: &RowFacts<'_>, above: &RowsAbove) -> RowKind
         _ => !is_familiar && is_odd && !row.follows_dropped,
     };
     let is_unclear = match row.width > header.width() {
-        true => !is_familiar || label.contains(' '),
+        true => label.contains(' '),
         false => is_misfit && !is_value(label) && (is_alone || above.records > 0 && !above.has_short_row),
     };
     match (is_trailer, is_unclear) {
