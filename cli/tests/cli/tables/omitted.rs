@@ -79,8 +79,8 @@ mod busy {
     fn produce(source: impl Fn(&Sandbox) -> String) -> (Sandbox, Service) {
         let sandbox = first("1.csv", "id,salary,n\n1,5,6\n", &["--omit=salary"]).0;
         let configuration = format!(
-            "dataset = {:?}\n[http]\nlisten = '127.0.0.1:0'\n[source]\n{}",
-            sandbox.dataset(),
+            "dataset = '{}'\n[http]\nlisten = '127.0.0.1:0'\n[source]\n{}",
+            sandbox.dataset().display(),
             source(&sandbox)
         );
         let mut command = sandbox.program();
