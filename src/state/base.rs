@@ -12,6 +12,7 @@ use super::section::Section;
 use crate::cache::ServedShard;
 use crate::format::sections::index::Buckets;
 use crate::format::sections::message::SectionError;
+use crate::format::sections::packed::PackedRows;
 use crate::format::sections::shard::{Populated, ShardKeys, ShardRows};
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::{ContentHash, Fingerprint, KeyHash, TypeId};
@@ -220,13 +221,12 @@ impl Shard {
     /// Returns the fingerprint of the records, which are of type `type_id`. An error comes with the slot of its record.
     pub(crate) fn fingerprint(&self, type_id: TypeId) -> Result<Fingerprint, (u32, WireError)> {
         let records = &self.records;
-        if let Some(packed) = records.packed().filter(|_| records.published.is_some()) {
-            if let Some(known) = packed.section.fingerprint() {
-                return Ok(known);
-            }
-            if records.defers_check() || records.section_if_present().is_none() {
-                return rows_fingerprint::of_packed_rows(&packed.rows, type_id);
-            }
+        if let Some(rows) = self.rows_to_unpack_for_fingerprint() {
+            return rows_fingerprint::of_packed_rows(rows, type_id);
+        }
+        let published = records.packed().filter(|_| records.published.is_some());
+        if let Some(known) = published.and_then(|packed| packed.section.fingerprint()) {
+            return Ok(known);
         }
         let compute = || {
             let ShardRows { rows, populated } =
@@ -234,6 +234,14 @@ impl Shard {
             rows_fingerprint::of_rows(records.words(), &rows, &populated, type_id)
         };
         records.section().fingerprint().map_or_else(compute, Ok)
+    }
+
+    /// Returns the packed rows, if the fingerprint can only be computed by unpacking them.
+    pub(super) fn rows_to_unpack_for_fingerprint(&self) -> Option<&PackedRows> {
+        let records = &self.records;
+        let published = records.packed().filter(|_| records.published.is_some());
+        let unknown = published.filter(|packed| packed.section.fingerprint().is_none())?;
+        (records.defers_check() || records.section_if_present().is_none()).then_some(&unknown.rows)
     }
 
     /// Tells whether `slot` holds a record of its own. Unused slots hold a copy of another record.

@@ -1,14 +1,13 @@
 //! Opening a snapshot.
 
 use std::fmt::Display;
-use std::ops::Range;
 use std::sync::Arc;
 
 use rayon::prelude::*;
 
 use super::base::{Base, BaseError, Shard};
 use super::packed::{KeptBytes, SnapshotFacts};
-use super::rows_fingerprint::ROWS_AHEAD;
+use super::rows_fingerprint::{PackedSum, ROWS_AHEAD};
 use super::{ContentError, FirstIndex, Section, State, Table};
 use crate::error::{Classify, ErrorKind};
 use crate::format::Tags;
@@ -129,8 +128,7 @@ impl Table {
         let expected = std::mem::take(&mut self.fingerprint);
         for (number, shard) in self.base.shards().iter().enumerate() {
             shard.records.read_ahead();
-            verify_slots(self, number..number + 1)?;
-            self.fingerprint = self.fingerprint.plus(fingerprint_of(self, shard)?);
+            self.fingerprint = self.fingerprint.plus(verify_shard(self, number as u32, shard)?);
             shard.records.section().release();
         }
         Ok(self.check_content(self.count, expected)?)
@@ -139,22 +137,43 @@ impl Table {
 
 /// Verifies all slots of the base and computes its fingerprint, without the shards whose check is deferred.
 fn verify_base(table: &Table, first_index: Option<&FirstIndex>) -> Result<Fingerprint, OpenError> {
-    if !first_index.is_some_and(|index| index.verify_and_build(table)) {
-        verify_slots(table, 0..table.base.shards().len())?;
-    }
-    let shards = table.base.shards().par_iter().filter(|shard| !shard.records.defers_check());
-    let fingerprints = shards.map(|shard| fingerprint_of(table, shard));
+    let shards = table.base.shards();
+    // If whole rows are unpacked anyway, that pass verifies the slots, and the index needs only its own fields.
+    let unpacks_rows = |shard: &Shard| shard.rows_to_unpack_for_fingerprint().is_some();
+    let first_index = first_index.filter(|_| table.base.defers_check() || !shards.iter().any(unpacks_rows));
+    let has_verified_slots = first_index.is_some_and(|index| index.verify_and_build(table));
+    let fingerprints = shards.par_iter().enumerate().map(|(number, shard)| {
+        match (shard.records.defers_check(), has_verified_slots) {
+            (true, true) => Ok(Fingerprint::default()),
+            (true, false) => verify_slots(table, number as u32, shard).map(|()| Fingerprint::default()),
+            (false, true) => fingerprint_of(table, shard),
+            (false, false) => verify_shard(table, number as u32, shard),
+        }
+    });
     fingerprints.try_reduce(Fingerprint::default, |left, right| Ok(left.plus(right)))
 }
 
-/// Verifies all slots of the shards with these numbers.
-fn verify_slots(table: &Table, numbers: Range<usize>) -> Result<(), OpenError> {
-    let shards = table.base.shards()[numbers.clone()].par_iter();
-    let slots = numbers.into_par_iter().zip(shards).flat_map(|(number, shard)| {
-        let slots = (0..shard.records.len()).into_par_iter().with_min_len(BATCH);
-        slots.map(move |slot| (number as u32, shard, slot))
+/// Verifies all slots of the shard `number`, and computes its fingerprint. A packed row is unpacked once for both.
+fn verify_shard(table: &Table, number: u32, shard: &Shard) -> Result<Fingerprint, OpenError> {
+    let Some(rows) = shard.rows_to_unpack_for_fingerprint() else {
+        verify_slots(table, number, shard)?;
+        return fingerprint_of(table, shard);
+    };
+    let batches = (0..rows.len()).into_par_iter().step_by(BATCH).map(|first| {
+        let mut sum = PackedSum::new(rows, TypeId::of(table.name()));
+        for slot in (first..rows.len()).take(BATCH) {
+            let record = sum.add(slot).map_err(malformed);
+            let verified = record.and_then(|record| verify_slot(table, number, shard, slot, record));
+            verified.map_err(|problem| wrong_slot(table, shard, slot, problem))?;
+        }
+        Ok(sum.fingerprint())
     });
-    slots.try_for_each(|(number, shard, slot)| {
+    batches.try_reduce(Fingerprint::default, |left, right| Ok(left.plus(right)))
+}
+
+/// Verifies all slots of the shard `number`.
+fn verify_slots(table: &Table, number: u32, shard: &Shard) -> Result<(), OpenError> {
+    (0..shard.records.len()).into_par_iter().with_min_len(BATCH).try_for_each(|slot| {
         if let Some(ahead) = shard.records.get(slot + ROWS_AHEAD).filter(|_| !table.keys.is_number()) {
             ahead.prefetch_values();
         }

@@ -6,7 +6,7 @@ use crate::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
 use crate::format::sections::rows::RowList;
 use crate::format::sections::shard::{Populated, ShardRows};
 use crate::identifiers::{Fingerprint, TypeId};
-use crate::wire::{WireError, gather, prefetch_values, record_hash};
+use crate::wire::{StructReader, WireError, gather, prefetch_values, record_hash};
 
 /// The values of a row lie anywhere in the section, so they are prefetched this many rows before they are read.
 pub(super) const ROWS_AHEAD: u32 = 8;
@@ -38,16 +38,43 @@ pub(super) fn of_rows(
     Ok(sum)
 }
 
-/// As [`of_rows`], for packed rows. Unused slots must unpack too, because lookups read them.
+/// As [`of_rows`], for packed rows.
 pub(super) fn of_packed_rows(rows: &PackedRows, type_id: TypeId) -> Result<Fingerprint, (u32, WireError)> {
-    let (mut sum, mut row, mut message) = (Fingerprint::default(), UnpackedRow::default(), Vec::new());
+    let mut sum = PackedSum::new(rows, type_id);
     for slot in 0..rows.len() {
-        rows.unpack(slot, &Wanted::ALL, &mut row).map_err(|_| (slot, WireError::DamagedRow))?;
-        message.clear();
-        gather(row.reader(), &mut message).map_err(|error| (slot, error))?;
-        if rows.is_populated(slot) {
-            sum = sum.plus(Fingerprint::of_record(type_id, record_hash(&message)));
-        }
+        sum.add(slot).map_err(|error| (slot, error))?;
     }
-    Ok(sum)
+    Ok(sum.fingerprint())
+}
+
+/// The fingerprint of some slots of a packed section.
+pub(super) struct PackedSum<'r> {
+    rows: &'r PackedRows,
+    type_id: TypeId,
+    sum: Fingerprint,
+    row: UnpackedRow,
+    message: Vec<u64>,
+}
+
+impl<'r> PackedSum<'r> {
+    pub(super) fn new(rows: &'r PackedRows, type_id: TypeId) -> Self {
+        Self { rows, type_id, sum: Fingerprint::default(), row: UnpackedRow::default(), message: Vec::new() }
+    }
+
+    /// Adds the record in `slot`, and returns it. An unused slot adds nothing, but must unpack too, because lookups
+    /// read it.
+    #[inline]
+    pub(super) fn add(&mut self, slot: u32) -> Result<StructReader<'_>, WireError> {
+        self.rows.unpack_in_order(slot, &Wanted::ALL, &mut self.row).map_err(|_| WireError::DamagedRow)?;
+        self.message.clear();
+        gather(self.row.reader(), &mut self.message)?;
+        if self.rows.is_populated(slot) {
+            self.sum = self.sum.plus(Fingerprint::of_record(self.type_id, record_hash(&self.message)));
+        }
+        Ok(self.row.reader())
+    }
+
+    pub(super) fn fingerprint(&self) -> Fingerprint {
+        self.sum
+    }
 }
