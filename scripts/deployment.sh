@@ -111,8 +111,8 @@ check_chart() {
     refuses "by which the chart finds its pods" "${minimal[@]}" --set 'reader.podLabels.app\.kubernetes\.io/name=other'
     refuses "trustConfigMap is missing" "${minimal[@]}" --set controller.enabled=true,controller.signingKeySecret=key
     refuses "/reader/config/http/operations_listen" "${minimal[@]}" --set reader.config.http.operations_listen=0.0.0.0:8080
-    refuses "packed rows need a disk" "${minimal[@]}" --set reader.packed=true,reader.state.emptyDir.medium=Memory
-    refuses "packed rows need a disk" "${minimal[@]}" --set reader.config.state.packed=true,reader.state.emptyDir.medium=Memory
+    render in-memory "$chart" "${minimal[@]}" --set reader.packed=true,reader.state.emptyDir.medium=Memory >/dev/null ||
+        fail "the chart refuses packed rows in memory, although a packed snapshot needs no disk"
     refuses "/producer/config/state/packed" "${minimal[@]}" --set producer.config.state.packed=true
     local parts=(--values "$chart/ci/parts-values.yaml")
     refuses "reader.config.part is missing" "${minimal[@]}" --set reader.kind=StatefulSet

@@ -30,9 +30,6 @@
 {{- if and (.Values.reader.canary).replicas (eq (.Values.reader.config.ring | default "") "canary") -}}
 {{- $problems = append $problems "reader.config.ring makes all readers canaries: remove it, or remove reader.canary.replicas" -}}
 {{- end -}}
-{{- if and (or .Values.reader.packed (.Values.reader.config.state).packed) ((.Values.reader.state).emptyDir).medium -}}
-{{- $problems = append $problems "packed rows need a disk, because both forms of the rows would stay in memory: remove reader.state.emptyDir.medium, or do without packed rows" -}}
-{{- end -}}
 {{- $part := .Values.reader.config.part | default dict -}}
 {{- if eq .Values.reader.kind "StatefulSet" -}}
 {{- if not (and $part.count $part.types) -}}
