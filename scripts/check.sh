@@ -148,7 +148,7 @@ suite_spark() {
 }
 
 suite_readers() {
-    needs capnp golangci-lint eslint nats-server || return
+    needs capnp golangci-lint eslint nats-server pytest || return
     programs
     if is_short; then local -x SEEDS=1 HISTORIES=seed RACE=false; fi
     # Without the command line, Cargo would build some macros with other settings, and then the library again.
@@ -156,6 +156,8 @@ suite_readers() {
     step "readers for Go, Java and Node.js" scripts/readers.sh
     step "build of the objects in Rust" cargo build --locked --workspace --example objects
     step "objects across Rust, Go, Java and Python" bindings/corpus/objects/run.sh "$target/debug"
+    step "build of the probe for names" cargo build --locked --workspace --example names-probe
+    step "names of fields in all languages" python3 -B tests/names/table.py "$target/debug"
     if is_short; then return; fi
     step "build of the probe for settings" cargo build --locked --workspace --example settings-probe
     step "settings in all languages" python3 -B tests/settings/table.py "$target/debug"
@@ -313,15 +315,16 @@ planted_bugs_apply() {
 scripts_pass_their_linters() {
     local -x MYPYPATH=""
     "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,fuzz,python-tool,readers,rustc-for-tests,setup,small-disk,spark,test-one,version}.sh scripts/dist/*.sh fuzz/instrument.sh \
-        tests/released/*.sh benches/rivals/everyday/*/run.sh benches/rivals/java/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/java/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
-    "$python_tool" ruff check --quiet --no-cache scripts tests/{ci,columns,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,kafka,logins,portable,production,servers} || return
+    "$python_tool" ruff check --quiet --no-cache scripts tests/{ci,columns,names,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,kafka,logins,portable,production,servers} || return
     (cd tests/released && "${mypy[@]}" ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py bindings/corpus/objects/python/*.py tests/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/columns/*.py || return
+    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/names/*.py || return
     "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/{.,everyday}/*.py integration/{logins,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} integration/kafka/tests/source/protobuf/oracle.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent --ignore-missing-imports --allow-subclassing-any benches/rivals/everyday/python || return
