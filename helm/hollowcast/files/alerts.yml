@@ -482,7 +482,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The disk of {{ $labels.instance }} is full
-          description: The shards that it leads refuse new values. Reads and deletes go on.
+          description: A shard refuses new values unless most of its nodes have room. Reads and deletes go on.
 
       # Do writes reach the dataset?
       - alert: HollowcastKvFeedBehind

@@ -459,7 +459,7 @@ tests:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
               summary: The disk of a is full
-              description: The shards that it leads refuse new values. Reads and deletes go on.
+              description: A shard refuses new values unless most of its nodes have room. Reads and deletes go on.
 
   - name: one streaming source is behind, one is refused, one is busy
     interval: 1m

@@ -35,7 +35,8 @@ pub struct Settings {
     pub history_bytes: u64,
     /// The size of the cache of records.
     pub cache_bytes: u64,
-    /// With less free space, the node refuses new values, slots and replicas.
+    /// With less free space, the node refuses new slots and replicas, and does not count towards the majority that new
+    /// values need.
     pub min_free_bytes: u64,
     /// The bytes a second at which this node copies slots and snapshots.
     pub copy_rate: u64,

@@ -15,13 +15,14 @@ use std::time::Duration;
 use futures::future::join_all;
 use hollowcast_kv_client::proto::NodeStatus;
 use hollowcast_kv_client::{
-    Error, ErrorKind, GroupId, METADATA, NodeId, Result, Route, Topology, Written, listed,
+    Error, ErrorKind, GroupId, METADATA, NodeId, Result, Route, Topology, Written, group_name, listed,
+    node_of,
 };
 
 use crate::node::Host;
 use crate::proto::command::Action;
 use crate::proto::{Command, Proposal};
-use crate::raft::peer;
+use crate::raft::{Shortage, peer};
 pub(crate) use groups::new_group;
 pub(crate) use leadership::Leadership;
 pub(crate) use nodes::require_new_id;
@@ -128,6 +129,20 @@ pub(crate) fn disk_full(node: NodeId, free_bytes: u64) -> Error {
     let message = format!(
         "the disk of node {node} is full: {} MiB are free, which is less than `min_free_bytes`; enlarge it, delete keys, or move replicas away",
         free_bytes >> 20
+    );
+    Error::new(ErrorKind::DiskFull, message)
+}
+
+pub(crate) fn followers_full(group: GroupId, Shortage { full, silent }: &Shortage) -> Error {
+    let silent = silent.iter().map(|replica| format!("node {} does not answer", node_of(*replica)));
+    let full = full.iter().map(|(replica, free)| {
+        format!("the disk of node {} is full ({} MiB are free)", node_of(*replica), free >> 20)
+    });
+    let message = format!(
+        "{} refuses new values until a majority of its nodes have `min_free_bytes` of free space: {}; enlarge the \
+         full disks, delete keys, or move replicas away",
+        group_name(group),
+        full.chain(silent).collect::<Vec<_>>().join(", ")
     );
     Error::new(ErrorKind::DiskFull, message)
 }

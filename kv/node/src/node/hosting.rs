@@ -75,6 +75,7 @@ impl Hosting {
             throttle,
             snapshots: TaskTracker::new(),
             acknowledged: Arc::default(),
+            disks: Arc::default(),
         };
         let replica = Arc::new(Replica::start(log, machine, network, host.settings.election_timeout).await?);
         host.replicas.write().insert(own.group, Arc::clone(&replica));

@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 use crate::panic::catch;
 use crate::replica::Replica;
 use crate::server::{Server, Services};
-use crate::store::Store;
+use crate::store::{Store, with_advice_on_space};
 use crate::throttle::Throttle;
 use crate::{ReplicaHealth, Settings, Statistics, Timer, Tuning, control};
 pub(crate) use admission::{hello, plan};
@@ -72,7 +72,7 @@ impl Node {
         shutdown: CancellationToken,
     ) -> anyhow::Result<Self> {
         // A task of its own keeps the async code of the node out of the crate that calls this.
-        Host::launch(settings, tuning, shutdown).await?.map(Self)
+        Host::launch(settings, tuning, shutdown).await?.map(Self).map_err(with_advice_on_space)
     }
 
     /// The figures of this node and its replicas.
@@ -243,8 +243,18 @@ impl Host {
 
     /// Fails if the disk is too full for more data.
     pub(crate) fn require_space(&self) -> Result<()> {
-        let free = self.store.free_bytes();
-        if free < self.settings.min_free_bytes { Err(control::disk_full(self.id, free)) } else { Ok(()) }
+        self.low_free_bytes().map_or(Ok(()), |free| Err(control::disk_full(self.id, free)))
+    }
+
+    /// Fails unless this node and a majority of the group that it leads have room for new values.
+    pub(crate) fn require_space_in(&self, replica: &Replica) -> Result<()> {
+        self.require_space()?;
+        replica.shortage().map_or(Ok(()), |shortage| Err(control::followers_full(replica.group, &shortage)))
+    }
+
+    /// Returns the free space, if the disk is too full for more data.
+    pub(crate) fn low_free_bytes(&self) -> Option<u64> {
+        Some(self.store.free_bytes()).filter(|free| *free < self.settings.min_free_bytes)
     }
 
     pub(crate) fn replica_health(&self) -> BTreeMap<GroupId, ReplicaHealth> {

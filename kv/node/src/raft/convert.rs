@@ -112,9 +112,9 @@ impl From<AppendRequest> for AppendEntriesRequest<Types> {
 impl From<AppendEntriesResponse<Types>> for AppendReply {
     fn from(response: AppendEntriesResponse<Types>) -> Self {
         match response {
-            AppendEntriesResponse::Success => Self { is_appended: true, higher_vote: None },
+            AppendEntriesResponse::Success => Self { is_appended: true, ..Self::default() },
             AppendEntriesResponse::HigherVote(vote) => {
-                Self { is_appended: false, higher_vote: Some(vote.into()) }
+                Self { higher_vote: Some(vote.into()), ..Self::default() }
             }
             AppendEntriesResponse::Conflict => Self::default(),
             AppendEntriesResponse::PartialSuccess(_) => unreachable!("only a network shortens requests"),

@@ -1,6 +1,7 @@
 //! The types and the settings of openraft.
 
 mod convert;
+mod disks;
 mod network;
 
 use std::fmt;
@@ -14,6 +15,7 @@ use prost::Message;
 use crate::proto::Command;
 use crate::proto::command::Action;
 use crate::store::{Contents, Machine};
+pub(crate) use disks::{FollowerDisks, Shortage};
 pub(crate) use network::{Network, peer};
 
 openraft::declare_raft_types!(pub Types: D = Commands, R = Vec<Result<Written>>, Node = EmptyNode);

@@ -21,7 +21,7 @@ use prost::Message;
 use tokio_util::task::TaskTracker;
 use tonic::{Response, Status};
 
-use super::{LogId, Snapshot, Types, Vote};
+use super::{FollowerDisks, LogId, Snapshot, Types, Vote};
 use crate::proto::peer_client::PeerClient;
 use crate::proto::{self, AppendRequest, Recipient, SnapshotPart, TakeOverRequest};
 use crate::store::{Contents, View};
@@ -43,6 +43,7 @@ pub(crate) struct Network {
     pub(crate) snapshots: TaskTracker,
     /// The last entry that each follower has acknowledged, and the leadership under which it did.
     pub(crate) acknowledged: Arc<Mutex<BTreeMap<ReplicaId, (Vote, Option<LogId>)>>>,
+    pub(crate) disks: Arc<FollowerDisks>,
 }
 
 pub(crate) fn peer(channel: Channel) -> PeerClient<Channel> {
@@ -115,8 +116,10 @@ impl RaftNetworkV2<Types> for Network {
         let last = request.entries.last().map(|entry| entry.log_id).or(previous);
         let known = self.acknowledged.lock().get(&self.to.replica).copied();
         let acknowledged = known.filter(|(earlier, _)| *earlier == vote).and_then(|(_, entry)| entry);
+        self.disks.note_request(vote, self.to.replica);
         let reply =
             answer(self.peer()?.append(AppendRequest { to: Some(self.to), ..request.into() })).await?;
+        self.disks.note_reply(self.to.replica, &reply);
         if reply.is_appended {
             self.acknowledged.lock().insert(self.to.replica, (vote, last.max(acknowledged)));
         } else if reply.higher_vote.is_none() && previous <= acknowledged {

@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 use tokio_util::task::TaskTracker;
 
 use crate::proto::command::Action;
-use crate::raft::{self, LogId, Network, Raft, Types};
+use crate::raft::{self, FollowerDisks, LogId, Network, Raft, Shortage, Types};
 use crate::store::{Log, Machine};
 use health::Stall;
 use proposer::Proposer;
@@ -33,6 +33,7 @@ pub(crate) struct Replica {
     log: Log,
     proposer: Proposer,
     outgoing_snapshots: TaskTracker,
+    disks: Arc<FollowerDisks>,
     election_timeout: Duration,
     /// The last time that a majority answered this leader, or that this follower heard from a leader.
     heard_at: Mutex<Instant>,
@@ -50,6 +51,7 @@ impl Replica {
     ) -> anyhow::Result<Self> {
         let (group, id, outgoing_snapshots) =
             (network.to.group, network.to.replica, network.snapshots.clone());
+        let disks = Arc::clone(&network.disks);
         let config = Arc::new(raft::config(election_timeout)?);
         let raft = Raft::new(id, config, network, log.clone(), machine.clone()).await?;
         let (heard_at, catch_up_to) = (Mutex::new(Instant::now()), OnceLock::new());
@@ -61,6 +63,7 @@ impl Replica {
             machine,
             log,
             outgoing_snapshots,
+            disks,
             election_timeout,
             heard_at,
             catch_up_to,
@@ -105,6 +108,19 @@ impl Replica {
             Some(node) => Error::new(ErrorKind::NotLeader, format!("node {node} leads")).with_leader(node),
             None => Error::new(ErrorKind::NotLeader, "no leader is known"),
         }
+    }
+
+    /// Tells why this leader could commit new values only with followers whose disks are full.
+    pub(crate) fn shortage(&self) -> Option<Shortage> {
+        if !self.disks.is_any_full() {
+            return None;
+        }
+        // During a change of members, both the old and the new voters need a majority.
+        let members = self.metrics().membership_config;
+        members
+            .get_joint_config()
+            .iter()
+            .find_map(|voters| self.disks.shortage(voters, self.election_timeout))
     }
 
     /// The voters that could lead instead of this leader, the best one last.

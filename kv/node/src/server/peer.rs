@@ -47,7 +47,7 @@ impl Peer for Services {
         if reply.higher_vote.is_none() {
             replica.hear(Instant::now(), committed.map(Into::into));
         }
-        Ok(Response::new(reply))
+        Ok(Response::new(AppendReply { low_free_bytes: self.host()?.low_free_bytes(), ..reply }))
     }
 
     async fn request_vote(&self, request: Request<VoteRequest>) -> Reply<VoteReply> {
@@ -111,7 +111,7 @@ impl Host {
             Error::invalid(format!("node {} does not know the command; upgrade it", self.id))
         })?;
         if matches!(&action, Action::Step(step) if !step.changes.is_empty()) {
-            self.require_space()?;
+            self.require_space_in(&replica)?;
         }
         let written = replica.propose(action).await?;
         self.learn_from(&replica).await;

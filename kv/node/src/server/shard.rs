@@ -100,7 +100,7 @@ impl Host {
             return Err(replica.refusal());
         }
         if batch.operations.iter().any(|operation| operation.value.is_some()) {
-            self.require_space()?;
+            self.require_space_in(&replica)?;
         }
         self.check(|topology| self.check_operations(topology, &batch.operations)).await?;
         let written = replica.propose(Action::Write(batch)).await?;

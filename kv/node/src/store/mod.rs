@@ -47,6 +47,7 @@ use log_writer::LogWriter;
 pub(crate) use machine::{Machine, Use};
 pub use point_reads::PointReads;
 use recovery::Role;
+pub(crate) use recovery::with_advice_on_space;
 pub use salvage::Salvage;
 pub(crate) use snapshot::Contents;
 pub(crate) use view::{PAGE_BYTES, View};

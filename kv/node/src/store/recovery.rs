@@ -111,8 +111,22 @@ pub(super) fn with_advice(folder: &Path, error: io::Error) -> anyhow::Error {
         io::ErrorKind::ResourceBusy => {
             anyhow!("cannot open {}: {error}; give each node a data folder of its own", folder.display())
         }
-        _ => anyhow!("cannot open {}: {error}", folder.display()),
+        _ => anyhow::Error::new(error).context(format!("cannot open {}", folder.display())),
     }
+}
+
+/// Adds a remedy to the failure of a start, if the disk has no space left.
+pub(crate) fn with_advice_on_space(error: anyhow::Error) -> anyhow::Error {
+    use io::ErrorKind::{QuotaExceeded, StorageFull};
+    let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<io::Error>());
+    if !causes.any(|cause| matches!(cause.kind(), StorageFull | QuotaExceeded)) {
+        return error;
+    }
+    anyhow!(
+        "{error:#}. Enlarge the disk, or delete files outside of the data folder, and start the node again. Never \
+         delete a part of that folder. Only if `hollowcast-kv status --check` passes without this node, you can \
+         instead start it with an empty `data` folder and without `node`, so that it joins under a new id"
+    )
 }
 
 impl Identity {

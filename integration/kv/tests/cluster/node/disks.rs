@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
 use hollowcast_kv_client::{ErrorKind, Level, Operation};
-use hollowcast_kv_trials::{Cluster, Layout, eventually, numbered_key, random_text};
+use hollowcast_kv_trials::{Cluster, Layout, eventually, numbered_key};
 
-use super::{DEFAULT, FULL, assert_refused, assert_says, last_offset, limit_files, set, value, write_zeros};
+use super::{DEFAULT, FULL, assert_refused, assert_says, last_offset, set, value, write_zeros};
 
 /// There is a single replica, so that no other one can repair it.
 #[tokio::test]
@@ -79,11 +79,57 @@ async fn a_full_disk_refuses_values_slots_and_replicas_but_reads_and_deletes() -
     Ok(())
 }
 
+/// Waits until a new value is refused with all these words.
+async fn wait_for_refusal(cluster: &Cluster, parts: &[&str]) -> Result<()> {
+    eventually(async || {
+        let error =
+            cluster.client.set(DEFAULT, "new", "value").await.err().context("the value is accepted")?;
+        let is_expected = parts.iter().all(|part| error.to_string().contains(part));
+        ensure!(error.kind() == ErrorKind::DiskFull && is_expected, error);
+        Ok(())
+    })
+    .await
+}
+
+/// Only the leader checked its disk, and full nodes avoid leading. So two followers ran out of space, and exited.
+#[tokio::test]
+async fn a_shard_refuses_values_while_most_of_its_disks_are_full() -> Result<()> {
+    let mut cluster = Cluster::start(3, 1).await?;
+    set(&cluster, "key", "old").await?;
+    for node in [1, 2] {
+        cluster.node(node).configure(FULL)?;
+        cluster.restart(&[node]).await?;
+    }
+    wait_for_refusal(&cluster, &["shard 1", "node 1 is full", "node 2 is full", "delete keys"]).await?;
+    assert_eq!(value(cluster.client.get(DEFAULT, "key", Level::Linearizable).await?), "old");
+    cluster.client.delete(DEFAULT, "key").await?;
+    assert_eq!(cluster.client.get(DEFAULT, "key", Level::Linearizable).await?, None);
+
+    cluster.node(2).unset("min_free_bytes")?;
+    cluster.restart(&[2]).await?;
+    set(&cluster, "key", "new").await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_shard_refuses_values_while_it_depends_on_one_full_follower() -> Result<()> {
+    let layout = Layout::new(3, 1).configure_each(|node| if node == 1 { FULL } else { "" }.to_owned());
+    let mut cluster = layout.start().await?;
+    set(&cluster, "key", "two nodes have room").await?;
+    cluster.kill(&[2])?;
+    wait_for_refusal(&cluster, &["node 1 is full", "node 2 does not answer"]).await?;
+    cluster.client.delete(DEFAULT, "key").await?;
+    cluster.restart(&[2]).await?;
+    set(&cluster, "key", "two nodes have room again").await?;
+    Ok(())
+}
+
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_failed_write_to_disk_ends_the_node_with_the_reason_and_loses_nothing() -> Result<()> {
     let mut cluster = Cluster::start(1, 1).await?;
-    limit_files(cluster.node(1), 300_000)?;
-    let (value, mut acknowledged) = (random_text(10_000), 0);
+    super::limit_files(cluster.node(1), 300_000)?;
+    let (value, mut acknowledged) = (hollowcast_kv_trials::random_text(10_000), 0);
     while cluster.client.set(DEFAULT, numbered_key(acknowledged), &value).await.is_ok() {
         acknowledged += 1;
         assert!(acknowledged < 30, "writes are acknowledged that the disk cannot have");

@@ -35,11 +35,13 @@ async fn a_new_replica_answers_no_read_until_it_votes() -> Result<()> {
 
 #[tokio::test]
 async fn a_full_node_leads_only_until_a_healthy_voter_exists() -> Result<()> {
-    let layout = Layout::with_shards(2, &[&[1]]);
+    let layout = Layout::with_shards(3, &[&[1]]);
     let cluster = layout.configure_each(|node| if node == 1 { FULL } else { "" }.to_owned()).start().await?;
     assert_eq!(cluster.leader(1).await?, 1);
     wait_for_problem(&cluster, "the disk of node 1 is full").await?;
-    eventually(async || Ok(cluster.client.change_replica(1, Some(2), None).await?)).await?;
+    for node in [2, 3] {
+        eventually(async || Ok(cluster.client.change_replica(1, Some(node), None).await?)).await?;
+    }
     set(&cluster, "key", "needs another leader").await?;
     assert_refused(cluster.client.transfer_leader(1, 1).await, ErrorKind::DiskFull, &["node 1"]);
     Ok(())

@@ -1,6 +1,8 @@
 //! The promises of nodes, above all on bad days.
 
 mod disks;
+#[cfg(target_os = "linux")]
+mod filled;
 mod health;
 mod members;
 mod moves;
@@ -16,7 +18,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use hollowcast_kv_client::{DEFAULT_NAMESPACE as DEFAULT, Entry, Error, ErrorKind, Token};
 use hollowcast_kv_trials::{Cluster, Node, eventually, text};
-use rustix::process::{Resource, Rlimit, prlimit};
 
 /// No disk has that much room.
 const FULL: &str = "min_free_bytes = 1_000_000_000_000_000_000";
@@ -98,7 +99,10 @@ async fn outlive_log(cluster: &Cluster) -> Result<()> {
 }
 
 /// Lets the system refuse writes beyond this length of a file, until the node restarts.
+#[cfg(target_os = "linux")]
 fn limit_files(node: &Node, bytes: u64) -> Result<()> {
+    use rustix::process::{Resource, Rlimit, prlimit};
+
     let process = node.process.id().expect("the node runs");
     prlimit(Some(process), Resource::Fsize, Rlimit { current: Some(bytes), maximum: Some(bytes) })?;
     Ok(())
