@@ -2,7 +2,10 @@
 
 use std::io;
 
+use rustix::io::Errno;
+
 use super::answer::{Answer, text_of};
+use super::local::NoHardLinks;
 use super::login::LoginError;
 
 /// The kinds of errors of a store.
@@ -29,6 +32,10 @@ pub enum Failure {
 const DENIED: &str = "permission denied; `hollowcast check` names the rights to grant";
 const FOLDER_DENIED: &str = "permission denied; grant access or use another folder";
 const READ_ONLY: &str = "the file system is read-only; use another folder";
+const NO_HARD_LINKS: &str = "this file system does not support hard links, which writers need in order to commit \
+    safely; instead of a mount, use the URL of the bucket (s3://, gs:// or az://), or a folder on a local disk";
+const UNSUPPORTED: &str = "this file system does not support the operation; instead of a mount, use the URL of the \
+    bucket (s3://, gs:// or az://), or a folder on a local disk";
 const CREDENTIALS: &str =
     "the credentials are not valid for this store; check them, and the endpoint or account";
 const EXPIRED: &str = "the credentials have expired; get new ones";
@@ -177,10 +184,11 @@ impl Failure {
         if let E::AlreadyExists { .. } = error {
             return Self::Exists;
         }
-        let first: &dyn std::error::Error = error;
-        let mut causes = std::iter::successors(Some(first), |error| error.source());
-        if let Some(Remedy(advice)) = causes.find_map(|cause| cause.downcast_ref()) {
+        if let Some(Remedy(advice)) = cause_of(error) {
             return Self::Refused(advice);
+        }
+        if cause_of::<NoHardLinks>(error).is_some() {
+            return Self::Refused(NO_HARD_LINKS);
         }
         if let Some(advice) = tls_advice(error) {
             return Self::Refused(advice);
@@ -211,7 +219,7 @@ impl Failure {
             E::JoinError { .. } => Self::Lost,
             _ => answer
                 .and_then(|answer| Self::of_status(answer.status))
-                .or_else(|| io_kind(error).map(Self::of_io))
+                .or_else(|| cause_of(error).map(Self::of_system))
                 .unwrap_or(Self::Transient),
         }
     }
@@ -244,6 +252,12 @@ impl Failure {
         }
     }
 
+    fn of_system(error: &io::Error) -> Self {
+        // On macOS, this number has no kind.
+        let is_unsupported = Errno::from_io_error(error) == Some(Errno::NOTSUP);
+        Self::of_io(if is_unsupported { io::ErrorKind::Unsupported } else { error.kind() })
+    }
+
     /// Classifies an error of the system.
     #[must_use]
     pub fn of_io(kind: io::ErrorKind) -> Self {
@@ -251,6 +265,7 @@ impl Failure {
         match kind {
             K::PermissionDenied => Self::Refused(FOLDER_DENIED),
             K::ReadOnlyFilesystem => Self::Refused(READ_ONLY),
+            K::Unsupported => Self::Refused(UNSUPPORTED),
             K::NotADirectory => Self::Refused("a part of the path is a file, not a folder"),
             K::IsADirectory => Self::Refused("there is a folder in the place of the file; remove it"),
             K::InvalidFilename | K::InvalidInput => Self::Refused("the path is not valid"),
@@ -320,15 +335,10 @@ pub(super) fn how_to_log_in(store: &str) -> &'static str {
     }
 }
 
-fn io_kind(error: &object_store::Error) -> Option<io::ErrorKind> {
-    let mut cause = std::error::Error::source(error);
-    while let Some(error) = cause {
-        if let Some(error) = error.downcast_ref::<io::Error>() {
-            return Some(error.kind());
-        }
-        cause = error.source();
-    }
-    None
+/// Returns the first error of this type below `error`.
+pub(super) fn cause_of<E: std::error::Error + 'static>(error: &object_store::Error) -> Option<&E> {
+    let mut causes = std::iter::successors(std::error::Error::source(error), |cause| (*cause).source());
+    causes.find_map(|cause| cause.downcast_ref())
 }
 
 #[cfg(test)]
@@ -346,6 +356,7 @@ mod tests {
         for (kind, expected) in [
             (io::ErrorKind::PermissionDenied, ErrorKind::Invalid),
             (io::ErrorKind::NotADirectory, ErrorKind::Invalid),
+            (io::ErrorKind::Unsupported, ErrorKind::Invalid),
             (io::ErrorKind::StorageFull, ErrorKind::Unavailable),
             (io::ErrorKind::ConnectionRefused, ErrorKind::Unavailable),
         ] {

@@ -4,8 +4,10 @@
 //! a hard link (create) or a rename (put). It is opened here so that a write returns only when it is on disk: the
 //! file is synced before it is published, its folder after, and new folders up to the first that existed.
 
+mod links;
 mod listing;
 mod reserve;
+mod resolution;
 mod sweep;
 
 use std::io;
@@ -15,44 +17,35 @@ use std::sync::Arc;
 use object_store::local::LocalFileSystem;
 use object_store::path::Path as ObjectPath;
 
-use super::{Dataset, Store, StoreError, url};
+use super::{Dataset, Outage, Store, StoreError, url};
+pub(super) use links::NoHardLinks;
 pub(super) use listing::list_after;
+use resolution::Resolved;
 
 impl Store {
     /// The datasets in a local folder. The folder is created with the first dataset.
     ///
-    /// Every process of the host may use it at the same time, producers too.
+    /// Every process of the host may use it at the same time, producers too. Writers need a file system with hard
+    /// links, which mounted buckets lack. If the folder's mount hangs, this returns after a second.
     ///
     /// # Errors
     /// `Invalid` if `folder` is empty or cannot be part of a URL.
     pub fn local(folder: impl AsRef<Path>) -> Result<Self, StoreError> {
         let refused = |source| StoreError::Folder { folder: folder.as_ref().to_owned(), source };
-        let absolute = canonical(folder.as_ref()).map_err(refused)?;
+        let Resolved { path: absolute, is_hung } = resolution::resolve(folder.as_ref()).map_err(refused)?;
         let invalid = |_| refused(io::ErrorKind::InvalidFilename.into());
         let prefix = ObjectPath::from_absolute_path(&absolute).map_err(invalid)?;
         // The client sees the whole file system, so that it can be made before the folder exists.
         let client = Arc::new(LocalFileSystem::new().with_fsync(true));
         let url = url::of_path(&format!("/{prefix}"));
         let throttle = super::Throttle::of(&url);
-        Ok(Self { prefix, throttle, is_local: true, is_known: true, ..Self::new(url, client) })
+        let outage = Arc::new(if is_hung { Outage::of_hung_mount() } else { Outage::default() });
+        Ok(Self { prefix, throttle, outage, is_local: true, is_known: true, ..Self::new(url, client) })
     }
 
     pub(crate) fn is_folder(&self) -> bool {
         self.is_local
     }
-}
-
-/// The absolute path of `folder`, without links as far as it exists.
-fn canonical(folder: &Path) -> io::Result<PathBuf> {
-    let absolute = std::path::absolute(folder)?;
-    let exists = absolute.ancestors().find_map(|existing| Some((existing, existing.canonicalize().ok()?)));
-    Ok(match exists {
-        Some((existing, canonical)) => match absolute.strip_prefix(existing) {
-            Ok(rest) if rest != Path::new("") => canonical.join(rest),
-            _ => canonical,
-        },
-        None => absolute,
-    })
 }
 
 impl Dataset {

@@ -9,13 +9,15 @@ use futures::stream::BoxStream;
 use futures::{StreamExt, TryFutureExt};
 use object_store::path::Path;
 use object_store::{
-    GetOptions, GetRange, GetResult, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload,
+    Attributes, GetOptions, GetRange, GetResult, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode,
+    PutOptions, PutPayload,
 };
 
 use super::Dataset;
 use super::body;
 use super::error::StoreError;
 use super::failure::is_beyond_end;
+use super::local::NoHardLinks;
 use super::name::{ObjectKind, ObjectName};
 use super::throttle::Running;
 
@@ -67,10 +69,23 @@ impl Dataset {
 
     /// Creates an object if it does not exist. Sends one request and never repeats it: the caller has to resolve an unclear reply (rule R2).
     pub async fn create(&self, name: &ObjectName, payload: impl Into<PutPayload>) -> CreateOutcome {
-        let answer = self.client().put_opts(&self.path(name), payload.into(), PutMode::Create.into()).await;
-        match answer {
-            Ok(_) => CreateOutcome::Created,
+        match self.send_create(&self.path(name), payload.into(), Attributes::new()).await {
+            Ok(()) => CreateOutcome::Created,
             Err(error) => CreateOutcome::Unknown(error),
+        }
+    }
+
+    /// Sends one request that creates the object at `path` if it does not exist.
+    pub(super) async fn send_create(
+        &self,
+        path: &Path,
+        payload: PutPayload,
+        attributes: Attributes,
+    ) -> object_store::Result<()> {
+        let options = PutOptions { mode: PutMode::Create, attributes, ..PutOptions::default() };
+        match self.client().put_opts(path, payload, options).await {
+            Err(error) if self.store().is_local => Err(NoHardLinks::mark(error)),
+            answer => answer.map(drop),
         }
     }
 

@@ -23,9 +23,16 @@ struct Failures {
     is_reported: bool,
     /// Whether a request has ever succeeded.
     has_served: bool,
+    /// Whether the store is a folder that hung when it was opened, and this is not reported yet.
+    is_hung_mount: bool,
 }
 
 impl Outage {
+    /// An outage that the first request will report. Services open their stores before they set up their log.
+    pub(super) fn of_hung_mount() -> Self {
+        Self(Mutex::new(Failures { is_hung_mount: true, is_reported: true, ..Failures::default() }))
+    }
+
     /// Notes a failure at `now`. Returns whether it is the first one of an outage.
     fn begins(&self, now: Duration) -> bool {
         let mut failures = self.0.lock().expect("not poisoned");
@@ -49,6 +56,17 @@ impl Outage {
 }
 
 impl Dataset {
+    /// Warns once if the store's folder hung when it was opened. Its requests will then hang without any error.
+    pub(super) fn report_hung_mount(&self) {
+        if std::mem::take(&mut self.store().outage.0.lock().expect("not poisoned").is_hung_mount) {
+            tracing::warn!(
+                "the file system of {} does not answer; check its mount. Meanwhile, cached data is found only if this \
+                 path has no symbolic links",
+                self.store().describe(&self.store().prefix)
+            );
+        }
+    }
+
     /// Notes that a request succeeded. Reports the end of an outage if there was one.
     pub(super) fn report_success(&self) {
         if self.store().outage.ends() {

@@ -72,6 +72,7 @@ impl Dataset {
     where
         F: Future<Output = Result<T, object_store::Error>>,
     {
+        self.report_hung_mount();
         let clock = &self.environment().clock;
         let begun = clock.monotonic();
         let mut delays = self.retries().delays(self.environment());

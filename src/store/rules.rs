@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use object_store::path::Path;
-use object_store::{Attributes, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutOptions};
+use object_store::{Attributes, ObjectMeta, ObjectStoreExt};
 
 use super::{Dataset, StoreError};
 
@@ -62,10 +62,9 @@ impl Dataset {
         attributes: Attributes,
     ) -> Result<bool, StoreError> {
         let client = self.store().client();
-        let options = PutOptions { mode: PutMode::Create, attributes, ..PutOptions::default() };
         let create = || async {
-            match client.put_opts(path, bytes.clone().into(), options.clone()).await {
-                Ok(_) => Ok(true),
+            match self.send_create(path, bytes.clone().into(), attributes.clone()).await {
+                Ok(()) => Ok(true),
                 Err(error) => client.head(path).await.map(|_| false).map_err(|_| error),
             }
         };

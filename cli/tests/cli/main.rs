@@ -54,6 +54,7 @@ mod long_lives;
 mod lookups;
 mod mirrors;
 mod mistakes;
+mod mounts;
 mod names;
 #[cfg(all(feature = "services", target_os = "linux"))]
 mod open_files;
