@@ -196,6 +196,34 @@ fn the_links_of_all_pages_lead_to_files_and_anchors() {
     assert!(checked > 100, "{checked} links");
 }
 
+/// The pages used `sha256sum` and `timeout`, which macOS lacks. Units of systemd name their programs by a path.
+#[test]
+fn the_commands_on_the_pages_exist_on_macos() {
+    const ONLY_ON_LINUX: [&str; 9] =
+        ["sha256sum", "sha1sum", "md5sum", "timeout", "nproc", "tac", "shuf", "getent", "wget"];
+    let mut checked = 0;
+    for (page, text) in repository(Path::new(".")) {
+        if page.extension().is_none_or(|extension| extension != "md") {
+            continue;
+        }
+        let blocks = text.split("```").skip(1).step_by(2).filter_map(|block| block.split_once('\n'));
+        let lines = blocks.flat_map(|(language, block)| {
+            block
+                .lines()
+                .filter_map(move |line| if language == "sh" { Some(line) } else { line.strip_prefix("$ ") })
+        });
+        // A command after `||` is a fallback.
+        for line in lines.map(|line| line.replace("|| ", "or ")) {
+            let mut programs =
+                line.split(['|', '(', ';', '&']).filter_map(|part| part.split_whitespace().next());
+            let missing = programs.find(|program| ONLY_ON_LINUX.contains(program));
+            assert_eq!(missing, None, "{} needs a program that macOS lacks: {line}", page.display());
+            checked += 1;
+        }
+    }
+    assert!(checked > 100, "{checked} lines");
+}
+
 mod busy {
     use super::*;
 

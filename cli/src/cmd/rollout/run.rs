@@ -27,7 +27,7 @@ use crate::output::message;
 
 Examples:
   hollowcast rollout run ./data/airports
-  timeout 1h hollowcast rollout run s3://bucket/airports --until-done")]
+  hollowcast rollout run s3://bucket/airports --until-done")]
 pub(super) struct Run {
     /// The dataset
     #[arg(value_name = "URL")]

@@ -37,7 +37,8 @@ fn prices() -> Sandbox {
 
 /// Returns the line of the file of tokens for the token `NAME-token`.
 fn line(name: &str, rights: &str) -> String {
-    let script = format!("printf %s {name}-token | sha256sum");
+    // macOS has only the first program, and a small Linux only the second.
+    let script = format!("printf %s {name}-token | (shasum -a 256 || sha256sum)");
     let printed = RunResult::from(Command::new("sh").args(["-c", &script]).run_to_end()).succeeds().stdout;
     format!("{name} = {{ sha256 = '{}', {rights} }}\n", &printed[..64])
 }

@@ -12,7 +12,6 @@ use tempfile::TempDir;
 pub(crate) mod airports;
 #[cfg(all(target_os = "linux", feature = "s3", feature = "gcs", feature = "azure", feature = "services"))]
 pub(crate) mod cloud;
-#[cfg(target_os = "linux")]
 pub(crate) mod nobody;
 pub(crate) mod service;
 #[cfg(target_os = "linux")]

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use hollowcast::consumer::{ConsumerBuilder, Memory, Packing};
 use hollowcast::producer::{CycleOptions, Deltas, ProducerBuilder};
 use hollowcast::state::RowBuffer;
-use hollowcast::{Consumer, ErrorKind, Producer, State, Store};
+use hollowcast::{Consumer, Producer, State, Store};
 
 use super::fixture::Fixture;
 use crate::support::cities::{add, delete, schema, text_record, upsert};
@@ -158,6 +158,7 @@ async fn a_later_snapshot_is_packed_before_a_test_sees_it() {
     site.check(&consumer.read());
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn packing_is_refused_where_plain_rows_cannot_leave_memory() {
     let site = Site::new(10, Deltas::Rows).await;
@@ -166,7 +167,7 @@ async fn packing_is_refused_where_plain_rows_cannot_leave_memory() {
         [(Memory::Heap, "on the heap"), (Memory::Mapped(Some(in_memory.path().into())), "tmpfs")]
     {
         let error = site.builder().memory(memory.clone()).start().await.err().unwrap();
-        assert_eq!(error.kind(), ErrorKind::Invalid);
+        assert_eq!(error.kind(), hollowcast::ErrorKind::Invalid);
         assert!(error.to_string().contains(place) && error.to_string().contains("on a disk"), "{error}");
         site.builder().memory(memory).packed(false).start().await.unwrap();
     }

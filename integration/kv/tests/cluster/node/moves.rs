@@ -1,5 +1,7 @@
 //! Slots that move.
 
+#![cfg_attr(not(target_os = "linux"), expect(unused_imports, reason = "one test needs Linux"))]
+
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
@@ -7,7 +9,7 @@ use futures::{StreamExt, TryStreamExt};
 use hollowcast_kv_client::{ErrorKind, GroupId, Level, METADATA, Operation, Selection, slot_of};
 use hollowcast_kv_trials::{Cluster, Layout, eventually};
 
-use super::{DEFAULT, assert_refused, assert_says, limit_files, set, value};
+use super::{DEFAULT, assert_refused, assert_says, set, value};
 
 async fn move_key(cluster: &Cluster, key: &str, target: GroupId) -> Result<()> {
     Ok(cluster.client.move_slots(&[slot_of(DEFAULT, key.as_bytes())], target, drop).await?)
@@ -74,6 +76,7 @@ async fn a_watch_follows_a_key_through_a_shard_that_its_client_did_not_know() ->
     Ok(())
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_move_is_undone_if_the_target_dies_of_a_full_disk_in_the_middle() -> Result<()> {
     let mut cluster = Layout::with_shards(3, &[&[1], &[3]]).start().await?;
@@ -85,7 +88,7 @@ async fn a_move_is_undone_if_the_target_dies_of_a_full_disk_in_the_middle() -> R
     let contents = cluster.contents(DEFAULT).await?;
 
     // The disk takes half of the slots.
-    limit_files(cluster.node(3), 1_500_000)?;
+    super::limit_files(cluster.node(3), 1_500_000)?;
     let error = client.move_slots(&slots, 2, drop).await.expect_err("the target dies");
     assert_says(&error.to_string(), &["the slots stay in shard 1", "no answer from 3"]);
     assert!(!cluster.node(3).process.ended().await?.success());
