@@ -28,7 +28,7 @@ build: ## Build the optimised command line, target/release/hollowcast
 	cargo build --release --locked
 
 .PHONY: dist test-dist
-dist: ## Build the packages that users install into target/dist; PACKAGES="archive go" chooses them, TARGET=linux-aarch64 their platform, docs/install.md has all settings
+dist: ## Build the packages that users install into target/dist; PACKAGES="archive go" chooses them, TARGET=linux-aarch64 their platform, CONTRIBUTING.md has all settings
 	scripts/dist/build.sh
 
 test-dist: ## Install each package of target/dist outside the checkout, and look a record up with it

@@ -1,5 +1,5 @@
 # This workflow has never run: only actionlint has checked it. Nor have `make dist` and `make test-dist` run on macOS or Arm.
-# It keeps the packages as artifacts of the run, and uploads to no registry. docs/install.md explains the settings.
+# It keeps the packages as artifacts of the run, and uploads to no registry. CONTRIBUTING.md explains the settings.
 name: Packages
 
 on:

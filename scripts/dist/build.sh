@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the packages that users install into target/dist. docs/install.md explains them, and the settings.
+# Builds the packages that users install into target/dist. CONTRIBUTING.md explains the settings.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=scripts/dist/common.sh
