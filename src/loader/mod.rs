@@ -488,7 +488,7 @@ impl VersionLoader {
                 return Err(suspects.blame(&blobs, error, &refused_blobs));
             }
             blobs.into_iter().filter(|_| checks_parts).for_each(|blob| blob.seal(&state));
-            let state = state.with_unfilled_list(Some(unfilled_of(&expected)));
+            let state = state.with_manifest(reference).with_unfilled_list(Some(unfilled_of(&expected)));
             Ok::<_, Error>(Arc::new(state))
         });
         let (state, manifest) = (state.await?, Some(Arc::clone(manifest)));

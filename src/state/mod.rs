@@ -110,7 +110,7 @@ pub use typed_part::TypedPart;
 pub use typed_reference::TypedReference;
 pub(crate) use view::{PACKED_ROWS, PARTIAL_TYPES, Written};
 
-use crate::format::Tags;
+use crate::format::{ManifestReference, Tags};
 use crate::identifiers::{ContentHash, DatasetId, Fingerprint, KeySeed, Version};
 use crate::schema::{FieldsByType, Schema, TypeFilter, TypeIndex};
 use crate::segment::Segment;
@@ -135,6 +135,8 @@ pub use crate::wire::KeyBytes;
 pub struct State {
     dataset: DatasetId,
     version: Version,
+    /// The manifest of the version that was loaded last. Steps may have led to another version since.
+    manifest: Option<ManifestReference>,
     seed: KeySeed,
     schema: Arc<Schema>,
     tags: Arc<Tags>,
@@ -171,6 +173,7 @@ impl State {
         Self {
             dataset,
             version,
+            manifest: None,
             seed,
             schema,
             tags,
@@ -234,6 +237,18 @@ impl State {
     #[must_use]
     pub fn version(&self) -> Version {
         self.version
+    }
+
+    /// Returns the manifest that a loader has compared the state with. Unlike the number, it identifies the version.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn manifest(&self) -> Option<ManifestReference> {
+        self.manifest.filter(|manifest| manifest.version == self.version)
+    }
+
+    #[must_use]
+    pub(crate) fn with_manifest(self, manifest: ManifestReference) -> Self {
+        Self { manifest: Some(manifest), ..self }
     }
 
     /// Returns the seed of the key hashes.

@@ -74,6 +74,7 @@ impl State {
         Ok(Self {
             dataset,
             version,
+            manifest: None,
             seed,
             schema,
             tags,

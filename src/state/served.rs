@@ -93,7 +93,7 @@ impl State {
         let is_recorded_as_packed = tags.remove(ServedState::PACKED).is_some();
         let mut state = Self::open(dataset, version, seed, schema, tags, bases.collect(), false)?;
         state.snapshot.is_recorded_as_packed = is_recorded_as_packed;
-        let mut state = state.narrowed(filter).with_unfilled_list(unfilled);
+        let mut state = state.narrowed(filter).with_unfilled_list(unfilled).with_manifest(current.manifest);
         for recorded in types() {
             state.replay(recorded, section, |name| find(&[name]).ok()?.pop())?;
         }

@@ -26,6 +26,7 @@ use super::answers::{
 };
 use super::first_readings::FirstReadings;
 use super::known::{Page, Signers};
+use super::lineage::Lineage;
 use super::named::VersionsByTime;
 use super::older::OlderVersions;
 use super::part::{HeldPart, refuse_partial};
@@ -51,6 +52,7 @@ pub struct Followed {
     /// States that the consumer keeps for a while, so that they need not be loaded.
     replaced: Mutex<Vec<Weak<State>>>,
     older: Arc<OlderVersions>,
+    lineage: Mutex<Lineage>,
     pub(super) revisions: Arc<Mutex<Revisions>>,
     is_missing: AtomicBool,
     /// The dataset was retired and no refresh has succeeded since, so the state directory has its deleted records.
@@ -77,7 +79,7 @@ impl Followed {
         first_readings: &Arc<FirstReadings>,
     ) -> hollowcast::Result<Self> {
         let memory = options.memory();
-        let loader = VersionLoader::open(&dataset, &memory)?.keeping_packed_rows().with_types(filter);
+        let loader = VersionLoader::open(&dataset, &memory)?.with_types(filter);
         Ok(Self {
             surveys: fleet::Surveys::open(&dataset)?.into(),
             checks: status::Checks::open(&dataset)?.into(),
@@ -90,6 +92,7 @@ impl Followed {
             current: ArcSwapOption::empty(),
             replaced: Mutex::default(),
             older: Arc::clone(older),
+            lineage: Mutex::default(),
             revisions: Arc::default(),
             is_missing: AtomicBool::new(false),
             waits_for_store: AtomicBool::new(false),

@@ -27,11 +27,11 @@ pub(super) async fn of(
         let index = schema.find_type(type_name).expect("`changes_by` passes only schemas with the type");
         Ok(KeyParser::new(schema, index)?.parse(key)?)
     };
-    // A second load of the current version would read plain rows.
-    let packed = followed.packing().and_then(|_| followed.state());
+    // A second load of the current version would hash its files again.
+    let current = followed.state();
     let mut found = Vec::new();
     let read = async {
-        let history = History::open_beside(followed.dataset(), options, packed).await?;
+        let history = History::open_beside(followed.dataset(), options, current).await?;
         read_all(history.changes_by(type_name, bytes)?, &mut found).await
     };
     let (is_complete, gap) = match tokio::time::timeout_at(deadline.into(), read).await {

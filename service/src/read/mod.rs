@@ -14,6 +14,7 @@ mod followed;
 mod history;
 mod holds;
 mod known;
+mod lineage;
 mod named;
 mod older;
 mod pace;

@@ -4,6 +4,7 @@ use std::ops::RangeBounds;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use hollowcast::format::ManifestReference;
 use hollowcast::tasks;
 use tokio::sync::OnceCell;
 
@@ -15,13 +16,13 @@ const MOST: usize = 2;
 /// How long a version stays loaded after its last use.
 const IDLE: Duration = Duration::from_secs(60);
 
-/// The older versions in memory. A version that nobody uses makes room for another one.
+/// The older versions in memory, identified by their manifests. A version that nobody uses makes room for another one.
 #[derive(Default)]
 pub(super) struct OlderVersions(Mutex<Vec<Older>>);
 
 struct Older {
     dataset: String,
-    version: u64,
+    manifest: ManifestReference,
     lease: Arc<Lease>,
     used: Instant,
 }
@@ -46,7 +47,7 @@ impl OlderVersions {
     pub(super) fn lease<const N: usize>(
         &self,
         dataset: &str,
-        versions: [u64; N],
+        versions: [ManifestReference; N],
     ) -> Result<[Arc<Lease>; N], ReadError> {
         let mut older = self.list();
         let mut leases = versions.map(|_| Arc::default());
@@ -56,11 +57,16 @@ impl OlderVersions {
         Ok(leases)
     }
 
+    /// Tells whether a version is in memory, or is being loaded.
+    pub(super) fn has(&self, dataset: &str, manifest: ManifestReference) -> bool {
+        self.list().iter().any(|older| older.is(dataset, manifest))
+    }
+
     /// Forgets these versions of a dataset. Requests that read them go on.
     pub(super) fn forget(&self, dataset: &str, versions: impl RangeBounds<u64>) {
         let lost = self
             .list()
-            .extract_if(.., |older| older.dataset == dataset && versions.contains(&older.version))
+            .extract_if(.., |older| older.dataset == dataset && versions.contains(&older.manifest.version.0))
             .collect();
         free(lost);
     }
@@ -81,13 +87,21 @@ impl OlderVersions {
 }
 
 impl Older {
+    fn is(&self, dataset: &str, manifest: ManifestReference) -> bool {
+        self.manifest == manifest && self.dataset == dataset
+    }
+
     fn is_used(&self) -> bool {
         Arc::strong_count(&self.lease) > 1
     }
 }
 
-fn lease_one(older: &mut Vec<Older>, dataset: &str, version: u64) -> Result<Arc<Lease>, ReadError> {
-    if let Some(known) = older.iter_mut().find(|known| known.version == version && known.dataset == dataset) {
+fn lease_one(
+    older: &mut Vec<Older>,
+    dataset: &str,
+    manifest: ManifestReference,
+) -> Result<Arc<Lease>, ReadError> {
+    if let Some(known) = older.iter_mut().find(|known| known.is(dataset, manifest)) {
         known.used = Instant::now();
         return Ok(Arc::clone(&known.lease));
     }
@@ -98,7 +112,7 @@ fn lease_one(older: &mut Vec<Older>, dataset: &str, version: u64) -> Result<Arc<
     let lease = Arc::<Lease>::default();
     older.push(Older {
         dataset: dataset.to_owned(),
-        version,
+        manifest,
         lease: Arc::clone(&lease),
         used: Instant::now(),
     });

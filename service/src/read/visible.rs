@@ -169,7 +169,7 @@ impl Permitted {
     /// As [`Followed::at`]. Naming the current version needs no more than [`Right::Read`], since the later pages of a search do.
     pub(crate) async fn at(&self, version: Option<u64>) -> Result<View, ReadError> {
         let current = self.current()?;
-        if version.is_none_or(|version| version == current.version()) {
+        if version.is_none_or(|version| self.followed.is_current(version, &current)) {
             return Ok(current);
         }
         drop(current);

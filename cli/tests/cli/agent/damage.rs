@@ -1,4 +1,4 @@
-//! Files that are damaged while they are in use heal with the next version.
+//! Files that are damaged while they are in use heal with the next version, or with the next start of the agent.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -80,6 +80,27 @@ mod busy {
     #[test]
     fn overwritten_files_heal() {
         heals(|path| write_in_place(path, &falsified(path)));
+    }
+
+    #[test]
+    fn a_restart_hands_out_no_file_with_a_flipped_bit_semantics_24() {
+        let (sandbox, rows) = (Sandbox::new(), airports(2000, 1));
+        publish(&sandbox, &rows);
+        let field = rows.lines().next().unwrap().split(',').nth(1).unwrap();
+        let start = || {
+            let mut reader = Reader::of_child(&sandbox, &format!("index by_field sorted Airport {field}"));
+            let view = reader.shows(1);
+            reader.die();
+            view
+        };
+        for path in paths(&sandbox, &start()) {
+            let (mut bytes, modified) =
+                (fs::read(&path).unwrap(), path.metadata().unwrap().modified().unwrap());
+            *bytes.last_mut().unwrap() ^= 1;
+            write_in_place(&path, &bytes);
+            fs::File::open(&path).unwrap().set_modified(modified).unwrap();
+            assert_sound(&sandbox, &start());
+        }
     }
 
     #[test]

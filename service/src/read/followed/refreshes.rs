@@ -122,6 +122,7 @@ impl Followed {
             replaced.retain(|state| state.strong_count() > 0);
             replaced.extend(before.map(|before| Arc::downgrade(&before.state)));
         }
+        self.note_served(served);
         self.past.follow(consumer.entry(), served);
         self.older.forget(self.name(), ..self.past.oldest());
     }

@@ -4,6 +4,7 @@ mod airports;
 mod costs;
 mod fleet;
 mod following;
+mod older;
 mod past;
 mod reading;
 
