@@ -1,6 +1,7 @@
 //! Round trips of publishing: how many requests wait for each other.
 //!
-//! Each new writer spends one on the marker of a mirror, which it must read after the tail.
+//! Each new writer spends one on the marker of a mirror, which it must read after the tail. The first cycle of a claim
+//! spends another on the omitted columns, unless the writer has read them already, as the command line has.
 
 use std::time::Duration;
 
@@ -44,8 +45,8 @@ impl Distant {
 #[tokio::test(start_paused = true)]
 async fn a_command_publishes_in_few_round_trips() {
     let distant = Distant::published(2).await;
-    published(Ok(takes(12, "publish a delta", distant.publish_once("Rome")).await));
-    let unchanged = takes(9, "publish, unchanged", distant.publish_once("Rome")).await;
+    published(Ok(takes(13, "publish a delta", distant.publish_once("Rome")).await));
+    let unchanged = takes(10, "publish, unchanged", distant.publish_once("Rome")).await;
     assert!(matches!(unchanged, CycleOutcome::Unchanged(Version(3))), "{unchanged:?}");
 }
 
@@ -53,9 +54,9 @@ async fn a_command_publishes_in_few_round_trips() {
 async fn a_running_producer_publishes_in_four_round_trips() {
     let distant = Distant::published(1).await;
     let mut producer = distant.start(&distant.far).await;
-    for city in ["Rome", "Oslo"] {
+    for (city, round_trips) in [("Rome", 5), ("Oslo", 4), ("Bern", 4)] {
         let cycle = producer.incremental(|writer| upsert(writer, &[(1, city)]));
-        published(takes(4, "cycle", cycle).await);
+        published(takes(round_trips, "cycle", cycle).await);
     }
 }
 
