@@ -13,8 +13,9 @@ import (
 // Decode copies the record into a struct or map, by the rules of [json.Unmarshal]. A null field leaves its target as it is.
 //
 // A [time.Time] or [time.Duration] gets what [Value.Time] or [Value.Duration] returns, if the field has such a logical
-// type. A float can get NaN and the infinities, and a map can get a list with the logical type map(entries). Types such
-// as sql.NullString, those of pgx, UUIDs and decimals are read as the producer writes them.
+// type. A [time.Time] also reads a plain text with a date, or with a timestamp without a zone, as UTC. A float can get
+// NaN and the infinities, and a map can get a list with the logical type map(entries). Types such as
+// sql.NullString, those of pgx, UUIDs and decimals are read as the producer writes them.
 //
 // It reads only the fields that a struct has. Short strings of one record share their memory, up to 512 bytes.
 // If it notices that a packed row is damaged, it returns [ErrCorrupt].

@@ -104,7 +104,7 @@ func logicalDecoder(stored *valueType, typ reflect.Type) decoder {
 			return nil
 		}
 	case typ == reflect.TypeFor[time.Time]():
-		return decodeText
+		return decodePlainTime
 	case typ == reflect.TypeFor[time.Duration]() && stored.kind != kindList && (name == "duration" || name == "time"):
 		return func(v Value, target reflect.Value) error { target.SetInt(int64(v.Duration())); return nil }
 	case typ == reflect.TypeFor[Decimal]() && (stored.kind == kindText || stored.isNumber()):
@@ -112,6 +112,34 @@ func logicalDecoder(stored *valueType, typ reflect.Type) decoder {
 	default:
 		return nil
 	}
+}
+
+// decodePlainTime also reads dates and timestamps without a zone, as a version has them from before its column got a
+// logical type. It is stricter than [Value.Time], which trusts its text and would take 30 February for a day in March.
+func decodePlainTime(v Value, target reflect.Value) error {
+	err := decodeText(v, target)
+	if err == nil || v.kind() != kindText {
+		return err
+	}
+	text := v.Text()
+	parsed, ok := parseUsualTime(strings.Replace(text, " ", "T", 1))
+	if !ok {
+		parsed, ok = parseZonedTime(text)
+	}
+	if text == "infinity" || text == "-infinity" {
+		parsed, ok = v.Time(), true
+	}
+	if !ok {
+		return err
+	}
+	*target.Addr().Interface().(*time.Time) = parsed
+	return nil
+}
+
+// parseZonedTime reads a timestamp that has an offset, and a space in the place of the T.
+func parseZonedTime(text string) (time.Time, bool) {
+	parsed, err := time.Parse("2006-01-02 15:04:05Z07:00", text)
+	return parsed, err == nil
 }
 
 // digits returns a text, or the shortest spelling of a number without an exponent.

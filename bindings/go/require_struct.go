@@ -14,7 +14,8 @@ import (
 
 // RequireStruct refuses versions that [TableOf] cannot read into T: the type is missing, or a field is stored as a type
 // that never fits its Go type, such as a text for an int. It also refuses a field that only differs from a stored name
-// in its underscores, hyphens or spaces, and so needs a tag. The error names the field and the remedy.
+// in its underscores, hyphens or spaces, and so needs a tag, and fields that hide each other by having the same name.
+// The error names the field and the remedy.
 //
 // A field that the version lacks or no longer populates reads as zero. It is not refused, so that a rollback can
 // proceed, but logged once as a warning, and shown in [Status]. No stored value is checked: a read can still fail for a
@@ -80,6 +81,13 @@ func (c structCheck) members(p *plan) error {
 		}
 	}
 	fields, members := jsonfields.Visible(p.typ), stored.members()
+	for _, member := range members {
+		if fieldNamed(fields, member.name) < 0 && !c.isUnfilled(stored, member) {
+			if err := checkRivals(p.typ, member.name, stored.nameOf(member)); err != nil {
+				return err
+			}
+		}
+	}
 	withoutSeparators := strings.NewReplacer("_", "", "-", "", " ", "").Replace
 	for _, field := range unmatchedFields(fields, members) {
 		for _, member := range members {
@@ -91,6 +99,26 @@ func (c structCheck) members(p *plan) error {
 		}
 	}
 	return nil
+}
+
+// checkRivals takes a name that no field reads. It fails if that is because several fields have the name, since
+// encoding/json then ignores them all.
+func checkRivals(typ reflect.Type, name, place string) error {
+	var rivals []string
+	for _, field := range jsonfields.All(typ) {
+		if !field.IsSkipped && !field.IsOpaque && strings.EqualFold(field.Name, name) {
+			var path []string
+			for depth := range field.Index {
+				path = append(path, typ.FieldByIndex(field.Index[:depth+1]).Name)
+			}
+			rivals = append(rivals, strings.Join(path, "."))
+		}
+	}
+	if len(rivals) < 2 {
+		return nil
+	}
+	return fmt.Errorf("the fields %s of %v have the same name, so none of them reads %s; keep one, and give the "+
+		"others another name or the tag `json:\"-\"`", strings.Join(rivals, " and "), typ, place)
 }
 
 func (c structCheck) isUnfilled(owner *layout, field member) bool {

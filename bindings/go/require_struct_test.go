@@ -152,3 +152,42 @@ func TestAFieldWhoseColumnAnotherFieldTakesIsLogged(t *testing.T) {
 	equal(t, consumer.Close(), nil)
 	equal(t, strings.Count(logged.String(), "version 2 lacks Item.Quota"), 1)
 }
+
+func TestATimeReadsThePlainTextFromBeforeItsColumnWasTyped(t *testing.T) {
+	type event struct{ At time.Time }
+	h := newHistory(t).publish(`{"id":1,"at":"2024-01-31"}
+		{"id":2,"at":"2024-01-31T10:20:30.5"}
+		{"id":3,"at":"2024-01-31 10:20:30"}
+		{"id":4,"at":"2024-01-31 11:20:30+01:00"}
+		{"id":5,"at":"2023-02-29"}
+		{"id":6,"at":"soon"}`, "--key=id")
+	events := hollowcast.TableOf[event](h.open(hollowcast.RequireStruct[event]("Item")).State(), "Item")
+	for at, expected := range []string{
+		"2024-01-31T00:00:00Z", "2024-01-31T10:20:30.5Z", "2024-01-31T10:20:30Z", "2024-01-31T10:20:30Z", "", "",
+	} {
+		found, _, err := events.Get(at + 1)
+		equal(t, err != nil, expected == "")
+		if err == nil {
+			equal(t, found.At.UTC().Format(time.RFC3339Nano), expected)
+		}
+	}
+}
+
+func TestRequireStructRefusesFieldsThatHideEachOther(t *testing.T) {
+	type Seller struct{ Blocked, Unstored bool }
+	type Buyer struct{ Blocked, Unstored bool }
+	state := newHistory(t).publish(`{"id":1,"blocked":true}`, "--key=id").open().State()
+	contains(t, refusalOf[struct {
+		Seller
+		*Buyer
+	}](state), "the fields Seller.Blocked and Buyer.Blocked of")
+	contains(t, refusalOf[struct {
+		Old bool `json:"blocked"`
+		New bool `json:"blocked"` //nolint:govet,staticcheck // The repeated tag is the mistake to be found.
+	}](state), "none of them reads Item.blocked")
+	equal(t, refusalOf[struct {
+		Seller
+		Buyer
+		Blocked bool
+	}](state), "")
+}
