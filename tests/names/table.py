@@ -43,10 +43,10 @@ TABLE = [
     Row("Rust", "required", (CAMEL,), refuses=COLUMNS),
     Row("Python", "snake", (SNAKE,)),
     Row("Python", "camel", (CAMEL,)),
-    Row("Python", "alias", (CAMEL,)),
+    Row("Python", "alias", (CAMEL,), refuses=(SNAKE,)),
     Row("Python", "alias-or-name", (CAMEL, SNAKE)),
     Row("Python", "name-only", (SNAKE, CAMEL)),
-    Row("Python", "choices", (WORDS, OTHER)),
+    Row("Python", "choices", (WORDS, OTHER), refuses=(SNAKE,)),
     Row("Python", "require", (CAMEL,), refuses=COLUMNS),
     Row("Python", "select", (CAMEL,), refuses=COLUMNS),
     # A schema spells all similar columns `unitPrice`, and Node.js knows that name. Its records do not have it.

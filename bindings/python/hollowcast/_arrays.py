@@ -1,6 +1,7 @@
 """Reads lists of numbers as arrays of numpy. It never imports numpy: a class that names its arrays has done that."""
 
 import functools
+import math
 import sys
 import typing
 from collections.abc import Callable
@@ -47,7 +48,35 @@ def reader(element: Any, stored: Stored) -> Callable[[Any], Any] | None:
         return None
     is_rounded = stored.is_float and issubclass(element, numpy.floating)
     fits = issubclass(element, numpy.number) and (is_rounded or numpy.can_cast(dtype, element))
-    return functools.partial(numpy.asarray, dtype=element) if fits else None
+    if not fits:
+        return None
+    if stored.is_float and not numpy.can_cast(dtype, element):
+        return functools.partial(_narrowed, dtype, element)
+    if stored.is_integer and dtype.itemsize == 8 and issubclass(element, numpy.inexact):
+        return functools.partial(_exact_floats, dtype, element)
+    return functools.partial(numpy.asarray, dtype=element)
+
+
+def _narrowed(dtype: Any, element: Any, values: Any) -> Any:
+    numpy = sys.modules["numpy"]
+    stored = numpy.asarray(values, dtype)
+    with numpy.errstate(over="ignore"):
+        result = stored.astype(element)
+    for number in stored[numpy.isinf(result)].tolist():
+        if math.isfinite(number):
+            raise ValueError(f"{number} is too large for {element.__name__}; declare it as NDArray[{dtype}]")
+    return result
+
+
+def _exact_floats(dtype: Any, element: Any, values: Any) -> Any:
+    """numpy calls the cast of a 64-bit integer to float64 safe, although it rounds above 2**53."""
+    stored = sys.modules["numpy"].asarray(values, dtype)
+    result = stored.astype(element)
+    is_large = abs(result) >= 2**53
+    for number, rounded in zip(stored[is_large].tolist(), result.real[is_large]):
+        if number != int(rounded):
+            raise ValueError(f"{element.__name__} would round {number}; declare it as NDArray[{dtype}]")
+    return result
 
 
 def maker(stored: Stored) -> tuple[Any, Any]:

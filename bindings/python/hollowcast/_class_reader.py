@@ -1,18 +1,22 @@
 """Matches a class with a stored type, and turns the values of its records into objects."""
 
+import contextlib
 import functools
 import inspect
 from collections.abc import Callable, Iterable
-from datetime import timedelta
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
-from . import _arrays, _native, _scalars
-from ._classes import CACHED_CLASSES, Hint, Member, MemberPath, Misfit, member_paths, members_of
+from . import _arrays, _native, _scalars, _validated
+from ._classes import CACHED_CLASSES, LIMITS, Hint, Member, MemberPath, Misfit, member_paths, members_of
 from ._errors import InvalidError
 from ._log import logger
+from ._missing import NAME_ADVICE, MissingMembers
 from ._scalars import Convert, same
 from ._stored import Schema, Stored, Struct
 from ._values import enum_text
+
+T = TypeVar("T")
+_CACHED_VERSIONS = 8
 
 
 class ClassPlan(NamedTuple):
@@ -55,6 +59,30 @@ class _Step(NamedTuple):
         return _arrays.maker(self.stored) if is_array else None
 
 
+class NeedsVersion(Exception):
+    """The name that a member must read depends on the unfilled fields, which a plan for a whole schema cannot know.
+
+    Whoever reads with the selection of a class catches this, and repeats the read with `selection_for(state)`.
+    """
+
+    selection_for: Callable[[_native.State], _native.Selection]
+
+
+def read_selected(
+    read: Callable[[_native.State, str, Any, _native.Selection | None], T],
+    state: _native.State,
+    name: str,
+    question: object,
+    selection: _native.Selection | None,
+) -> T:
+    """Calls a method of the state that makes records."""
+    try:
+        return read(state, name, question, selection)
+    except NeedsVersion as need:
+        selection = need.selection_for(state)
+    return read(state, name, question, selection)
+
+
 def selection_of_class(state: _native.State, type_name: str, cls: Any) -> _native.Selection:
     """Raises `InvalidError` at once if the class does not fit the state."""
     selection = _selection(cls, type_name, state.schema_id())
@@ -69,19 +97,39 @@ def _selection(cls: Any, type_name: str, _schema_id: int) -> _native.Selection:
 
 
 @functools.lru_cache(CACHED_CLASSES)
-def plan_of(cls: Any, type_name: str, schema: str) -> ClassPlan:
-    """Raises `InvalidError` with the name of a field that does not fit."""
-    matcher = _Matcher()
+def plan_of(cls: Any, type_name: str, schema: str, unfilled: frozenset[str] | None = None) -> ClassPlan:
+    """Raises `InvalidError` with the name of a field that does not fit.
+
+    Without `unfilled`, the plan serves all versions of the schema, and its `make` may raise `NeedsVersion`.
+    """
+    matcher = _Matcher(unfilled)
     reader = matcher.reader_of(cls, Schema(schema).types[type_name])
-    for warning in matcher.warnings:
-        logger.warning("%s", warning)
+    if unfilled is None:
+        for warning in matcher.missing.warnings:
+            logger.warning("%s", warning)
     steps = reader.steps
+    by_version: dict[tuple[int, int], _native.Selection] = {}
+
+    def selection_for(state: _native.State) -> _native.Selection:
+        key = state.schema_id(), state.version()
+        if (selection := by_version.get(key)) is None:
+            plan = functools.partial(plan_of, cls, type_name, unfilled=frozenset(state.unfilled_fields()))
+            selection = _native.Selection.of_class(plan)
+            # From now on the selection holds the schema, so no other schema can get its id.
+            state.check_selection(type_name, selection)
+            if len(by_version) >= _CACHED_VERSIONS:
+                by_version.clear()
+            by_version[key] = selection
+        return selection
 
     def make(*values: object) -> object:
         try:
             return reader.from_values(values)
         except Misfit as error:
             raise InvalidError(f"cannot read {error}") from error.__cause__
+        except NeedsVersion as need:
+            need.selection_for = selection_for
+            raise
 
     parameters = inspect.signature(cls).parameters.values()
     positional = [each.name for each in parameters if each.kind is each.POSITIONAL_OR_KEYWORD]
@@ -99,11 +147,12 @@ def plan_of(cls: Any, type_name: str, schema: str) -> ClassPlan:
 def check_required_class(state: _native.State, type_name: str, cls: Any) -> None:
     """Raises `InvalidError` if the class does not fit, or if an unfilled field leaves no record that it can read."""
     plan = plan_of(cls, type_name, state.schema())
-    if not (unfilled := state.unfilled_fields()):
-        return
+    unfilled = frozenset(state.unfilled_fields())
     # Constructors are code of the program, whose module may still be loading.
-    matcher = _Matcher(makes_objects=False)
+    matcher = _Matcher(unfilled, makes_objects=False)
     reader = matcher.reader_of(cls, Schema(state.schema()).types[type_name])
+    if matcher.missing.refusals:
+        raise InvalidError(matcher.missing.refusals[0])
     needy = filter(_needs_value, matcher.stored_members())
     endings = tuple(f".{name}" for member in needy for name in member.names)
     if not any(name.endswith(endings) for name in unfilled):
@@ -128,8 +177,10 @@ def check_required_class(state: _native.State, type_name: str, cls: Any) -> None
 
 
 class _ObjectReader:
-    def __init__(self, cls: Any, construct: Callable[..., object]) -> None:
-        self._class, self._construct = cls, construct
+    def __init__(self, cls: Any, makes_objects: bool, unfilled: frozenset[str] | None) -> None:
+        self._class, self._construct = cls, cls if makes_objects else self._check_limits
+        # The names of the unfilled fields within the struct, if the reader is made for one version.
+        self._unfilled = unfilled
         # A member with several stored names has a step for each of them, the preferred name first.
         self.steps: list[_Step] = []
         self.has_aliases = False
@@ -155,21 +206,56 @@ class _ObjectReader:
 
     def _first_values(self, values: tuple[object, ...]) -> Iterable[tuple[_Step, object]]:
         """Chooses for each member the first of its names that has a value, as after the rename of a column."""
-        chosen: dict[str, tuple[_Step, object]] = {}
+        candidates: dict[str, list[tuple[_Step, object]]] = {}
         for step, value in zip(self.steps, values):
-            earlier = chosen.get(step.member.attribute)
-            # A lost field that cannot be null has 0 in each record.
-            is_lost = isinstance(value, int | float) and not value and not step.stored.is_optional
-            if not earlier or earlier[1] is None and value is not None and not is_lost:
-                chosen[step.member.attribute] = step, value
-        return chosen.values()
+            candidates.setdefault(step.member.attribute, []).append((step, value))
+        return [each[0] if len(each) == 1 else self._choice(each) for each in candidates.values()]
+
+    def _choice(self, candidates: list[tuple[_Step, object]]) -> tuple[_Step, object]:
+        """Tries the unfilled names last. After an upsert, some records still have a value there."""
+        present = [(step, value) for step, value in candidates if value is not None]
+        if (unfilled := self._unfilled) is None:
+            if len(present) > 1 or present and _may_be_absent(*present[0]):
+                raise NeedsVersion
+            return (present or candidates)[0]
+        filled = [each for each in candidates if each[0].name not in unfilled]
+        with_value = [each for each in filled if each[1] is not None]
+        return (
+            with_value
+            or [each for each in present if not _may_be_absent(*each)]
+            or filled
+            or present
+            or candidates
+        )[0]
+
+    def _check_limits(self, **arguments: object) -> object:
+        """Stands in for the constructor, and refuses what pydantic would refuse in an unfilled field."""
+        unfilled = self._unfilled or frozenset()
+        filled = {step.member.attribute for step in self.steps if step.name not in unfilled}
+        for member, *_ in self.steps:
+            if member.attribute in filled or (value := arguments.get(member.argument)) is None:
+                continue
+            for name, bound in member.limits:
+                # pydantic may still convert the value or the bound.
+                with contextlib.suppress(TypeError):
+                    if not LIMITS[name](value, bound):
+                        raise Misfit(
+                            f"{self._class.__name__}.{member.attribute}: the version does not fill it, and "
+                            f"{value!r} breaks the limit {name}={bound}; relax that limit"
+                        )
+        return object()
+
+
+def _may_be_absent(step: _Step, value: object) -> bool:
+    """An unfilled field that cannot be null has 0 in each record."""
+    return isinstance(value, int | float) and not value and not step.stored.is_optional
 
 
 def _needs_value(member: Member) -> bool:
     """Tells whether the null or the 0 of an unfilled field may be unreadable."""
     hint = member.hint
     takes_null = member.has_default or hint.is_optional or hint.kind in ("list", "map", "array")
-    return not takes_null or hint.kind == "enum" or bool(hint.literals)
+    return not takes_null or hint.kind == "enum" or bool(hint.literals or member.limits)
 
 
 def _null(hint: Hint, convert: Convert) -> object:
@@ -187,9 +273,9 @@ def _null(hint: Hint, convert: Convert) -> object:
 
 
 class _Matcher:
-    def __init__(self, makes_objects: bool = True) -> None:
-        self._makes_objects = makes_objects
-        self.warnings: list[str] = []
+    def __init__(self, unfilled: frozenset[str] | None, makes_objects: bool = True) -> None:
+        self._unfilled, self._makes_objects = unfilled, makes_objects
+        self.missing = MissingMembers(unfilled or frozenset())
         # A class may contain itself.
         self._readers: dict[tuple[type, Struct], _ObjectReader] = {}
 
@@ -200,23 +286,25 @@ class _Matcher:
     def reader_of(self, cls: Any, struct: Struct) -> _ObjectReader:
         if known := self._readers.get((cls, struct)):
             return known
-        construct = cls if self._makes_objects else lambda **_: object()
-        reader = self._readers[cls, struct] = _ObjectReader(cls, construct)
-        for member in members_of(cls, is_read=True):
+        unfilled = self._unfilled and frozenset(
+            name for name in struct.fields if f"{struct.name}.{name}" in self._unfilled
+        )
+        reader = self._readers[cls, struct] = _ObjectReader(cls, self._makes_objects, unfilled)
+        members = members_of(cls, is_read=True)
+        for member in members:
             place = f"{cls.__name__}.{member.attribute}"
-            lack = f"{struct.name} has no field {' or '.join(member.names)}, only {', '.join(struct.fields)}"
             if found := [(name, struct.fields[name]) for name in member.names if name in struct.fields]:
                 (name, stored), *others = found
                 reader.steps.append(_Step(member, name, stored, self._value(member.hint, stored, place)))
                 for name, stored in others:
                     reader.steps.append(_Step(member, name, stored, self._alias(member.hint, stored, place)))
                     reader.has_aliases = True
-            elif not member.has_default:
-                raise InvalidError(f"{lack}: rename {place}, or give it a default")
-            elif not member.is_local:
-                self.warnings.append(f"{place} gets its default, because {lack}")
+            else:
+                self.missing.note(place, member, struct, members)
         if not reader.steps:
-            raise InvalidError(f"{struct.name} has none of the fields of the class {cls.__name__}")
+            problem = f"{struct.name} has none of the fields of the class {cls.__name__}"
+            is_misnamed = any(member.attribute in struct.fields for member in members)
+            raise InvalidError(f"{problem}: {NAME_ADVICE}" if is_misnamed else problem)
         return reader
 
     def _value(self, hint: Hint, stored: Stored, place: str) -> Convert:
@@ -248,7 +336,7 @@ class _Matcher:
             case "json":
                 return same
             case "validated":
-                return _for_pydantic(hint, stored)
+                return _validated.reader(hint, stored, self.missing)
             case "array":
                 return _arrays.reader(hint.type, stored)
             case "list" | "map" if _scalars.is_json_container(hint, stored):
@@ -262,7 +350,10 @@ class _Matcher:
                 return self._map(hint, stored, place)
             case "enum":
                 return _enum(hint, stored)
-        return _scalars.reader(hint, stored) or _scalars.text_reader(hint, stored)
+        if convert := _scalars.reader(hint, stored):
+            return convert
+        parse = _scalars.text_reader(hint, stored)
+        return _validated.first_that_fits([parse]) if parse and hint.is_validated else parse
 
     def _map(self, hint: Hint, stored: Stored, place: str) -> Convert | None:
         key_hint, value_hint = hint.inner
@@ -285,40 +376,6 @@ class _Matcher:
         meant = _scalars.new_field(key_hint)
         key, parse = self._value(key_hint, meant, place), int if meant.is_integer else str
         return lambda entries: {key(parse(name)): value(each) for name, each in entries.items()}
-
-
-def _for_pydantic(hint: Hint, stored: Stored) -> Convert:
-    decode = _decoder(stored, {})
-    if hint.type in (tuple, set, frozenset):
-        return lambda value: _collection(hint.type, decode(value))
-    return decode
-
-
-def _collection(collection: Any, value: object) -> object:
-    try:
-        return collection(value) if isinstance(value, list) else value
-    except TypeError:
-        # The elements have no hash before pydantic has validated them.
-        return value
-
-
-def _decoder(stored: Stored, known: dict[Struct, dict[str, Convert]]) -> Convert:
-    """Converts what pydantic would misread: it takes any count for seconds, and base64 for the bytes themselves."""
-    if stored.entry and stored.label == "map":
-        value = _decoder(stored.entry["value"], known)
-        return lambda entries: entries and {key: value(each) for key, each in entries.items()}
-    if stored.lists:
-        element = _decoder(stored.element, known)
-        return same if element is same else lambda values: values and [element(each) for each in values]
-    if struct := stored.struct:
-        if struct not in known:
-            known[struct] = {}
-            known[struct].update({name: _decoder(each, known) for name, each in struct.fields.items()})
-        fields = known[struct]
-        return lambda record: record and {name: fields[name](each) for name, each in record.items()}
-    meant = {"duration": Hint("duration", timedelta), "bytes": Hint("bytes", bytes)}.get(stored.logical)
-    read = meant and _scalars.reader(meant, stored)
-    return (lambda value: None if value is None else read(value)) if read else same
 
 
 def _enum(hint: Hint, stored: Stored) -> Convert | None:

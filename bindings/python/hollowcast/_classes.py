@@ -3,6 +3,7 @@
 import dataclasses
 import functools
 import inspect
+import operator
 import sys
 import types
 import typing
@@ -59,6 +60,22 @@ _PYDANTIC_TYPES: dict[str, object] = {
 }
 # The marks of `Base64Bytes`, `Json[T]` and the like.
 _PYDANTIC_DECODERS = ("EncodedBytes", "EncodedStr", "Json")
+# The marks of validators that see a value before its type and its limits are checked.
+_PYDANTIC_PREPARERS = ("BeforeValidator", "PlainValidator", "WrapValidator")
+_PYDANTIC_TIMES: dict[str, type] = {
+    "PastDate": date,
+    "FutureDate": date,
+    "PastDatetime": datetime,
+    "FutureDatetime": datetime,
+}
+# The limits of pydantic that a 0 or an empty collection can break, each with its test of a value and a bound.
+LIMITS: dict[str, abc.Callable[[Any, Any], bool]] = {
+    "gt": operator.gt,
+    "ge": operator.ge,
+    "lt": operator.lt,
+    "le": operator.le,
+    "min_length": lambda value, bound: len(value) >= bound,
+}
 
 
 @dataclass(frozen=True)
@@ -69,7 +86,9 @@ class Hint:
         kind: `"class"`, `"list"` (also for sets and tuples), `"map"`, `"enum"`, or the kind of a scalar. Only
             readers have `"array"`, and `"validated"` for a type that is left to pydantic.
         type: The class of the values, or a union of classes. For an array, it is the class of the elements or `None`.
-        inner: The elements of a list, the keys and values of a map, or the stored form of an enum.
+        inner: The elements of a list, the keys and values of a map, or the stored form of an enum. For a type
+            that is left to pydantic, these are all types that its annotation names, at any depth.
+        is_validated: Whether pydantic can take over a text that we cannot parse as this scalar.
     """
 
     kind: str
@@ -77,6 +96,7 @@ class Hint:
     inner: tuple["Hint", ...] = ()
     is_optional: bool = False
     literals: tuple[object, ...] = ()
+    is_validated: bool = False
 
     def __str__(self) -> str:
         name = str(getattr(self.type, "__name__", self.type))
@@ -93,6 +113,7 @@ class Member:
         name: The name under which it is published.
         names: All names that it reads in a dataset, the preferred name first.
         argument: Its name in the constructor.
+        limits: The names in `LIMITS` that pydantic applies to the stored value, each with its bound.
     """
 
     attribute: str
@@ -102,6 +123,7 @@ class Member:
     hint: Hint
     has_default: bool
     is_published: bool = True
+    limits: tuple[tuple[str, Any], ...] = ()
 
     @property
     def is_local(self) -> bool:
@@ -183,9 +205,34 @@ def _pydantic_members(cls: Any, is_read: bool) -> abc.Iterator[Member]:
             _refuse_decoders(field.metadata, place)
             hint = _Hints(place, is_read, is_validated=is_read).of_field(field.annotation)
             read = tuple(dict.fromkeys(names))
-            yield Member(
-                attribute, aliases[0], read, read[0], hint, not field.is_required(), not field.exclude
-            )
+            has_default, limits = not field.is_required(), _limits(cls, attribute, field)
+            yield Member(attribute, aliases[0], read, read[0], hint, has_default, not field.exclude, limits)
+
+
+def _limits(cls: Any, attribute: str, field: Any) -> tuple[tuple[str, Any], ...]:
+    """Returns no limits if a validator of the program may replace the value before they apply."""
+    marks, decorators = [*field.metadata, *_marks(field.annotation)], cls.__pydantic_decorators__
+    validators = [each.info for each in decorators.model_validators.values()]
+    for each in decorators.field_validators.values():
+        if {attribute, "*"} & set(each.info.fields):
+            validators.append(each.info)
+    is_prepared = any(type(mark).__name__ in _PYDANTIC_PREPARERS for mark in marks)
+    if is_prepared or any(each.mode != "after" for each in validators):
+        return ()
+    bounds = ((name, getattr(mark, name, None)) for mark in marks for name in LIMITS)
+    return tuple((name, bound) for name, bound in bounds if bound is not None)
+
+
+def _marks(annotation: Any) -> list[Any]:
+    """Returns the metadata that pydantic leaves within an annotation, as in `PositiveInt | None`."""
+    origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
+    if origin is typing.Annotated:
+        own = [mark for each in arguments[1:] for mark in getattr(each, "metadata", None) or [each]]
+        return own + _marks(arguments[0])
+    if origin in (typing.Union, types.UnionType):
+        others = [each for each in arguments if each is not types.NoneType]
+        return _marks(others[0]) if len(others) == 1 else []
+    return _marks(annotation.__value__) if type(annotation).__name__ == "TypeAliasType" else []
 
 
 def _aliases(alias: Any, place: str, is_read: bool) -> list[str]:
@@ -255,7 +302,9 @@ class _Hints:
                 hint = self._of(classes.pop())
                 return dataclasses.replace(hint, literals=arguments, is_optional=None in arguments)
         elif origin in _SCALARS:
-            return Hint(_SCALARS[origin], origin, is_optional=origin is object)
+            return Hint(
+                _SCALARS[origin], origin, is_optional=origin is object, is_validated=self.is_validated
+            )
         elif origin in _COLLECTIONS and (origin is not tuple or arguments[1:] == (...,)):
             return self._list(_COLLECTIONS[origin], self._of(arguments[0] if arguments else Any))
         elif origin in (dict, abc.Mapping):
@@ -285,7 +334,28 @@ class _Hints:
         origin = typing.get_origin(annotation) or annotation
         # A strict model takes no list in the place of another collection.
         collection = _COLLECTIONS.get(origin, object)
-        return Hint("validated", collection, is_optional=self._takes_none(annotation))
+        return Hint("validated", collection, tuple(self._parts(annotation)), self._takes_none(annotation))
+
+    def _parts(self, written: Any, outer: tuple[object, ...] = ()) -> abc.Iterator[Hint]:
+        """Finds the classes, maps and scalars within an annotation. Any other type is `"validated"`."""
+        if written in outer or written in (types.NoneType, ...):
+            return
+        is_pydantic = getattr(written, "__module__", "").startswith("pydantic.")
+        annotation = _PYDANTIC_TIMES.get(getattr(written, "__name__", "")) if is_pydantic else None
+        annotation = annotation or _unwrapped(written, self.place)
+        origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
+        if is_record_class(annotation):
+            yield Hint("class", annotation)
+        elif isinstance(origin, type) and origin in _SCALARS:
+            yield Hint(_SCALARS[origin], origin)
+        elif origin in (dict, abc.Mapping):
+            yield Hint("map", dict)
+            yield from self._parts(arguments[-1] if arguments else Any, (*outer, written))
+        elif arguments and origin is not typing.Literal:
+            for argument in arguments:
+                yield from self._parts(argument, (*outer, written))
+        else:
+            yield Hint("validated", object)
 
     def _refuse_decoders_within(self, annotation: Any) -> None:
         annotation = _unwrapped(annotation, self.place) if typing.get_origin(annotation) else annotation

@@ -7,6 +7,7 @@ from typing import Any, Generic, Literal, TypeAlias, overload
 
 from . import _native
 from ._arguments import Names, names
+from ._class_reader import NeedsVersion
 from ._errors import InvalidError
 from ._table import GivenField, R, T, selection_of
 
@@ -81,7 +82,7 @@ class Index(Generic[R]):
 
     def get(self, key: IndexKey) -> R | None:
         """Returns a record with this key, or the innermost interval that contains this value, or `None`."""
-        found = self._read().search(self.name, ("get", key, (), False, None), self._selection)
+        found = self._search(("get", key, (), False, None))
         return found[0] if found else None
 
     def find(self, key: IndexKey, *, limit: int | None = None) -> list[R]:
@@ -90,13 +91,13 @@ class Index(Generic[R]):
         An index of intervals returns those that contain this value, the innermost first: the one that begins
         last, and of those the one that ends first.
         """
-        return self._read().search(self.name, ("find", key, (), False, limit), self._selection)
+        return self._search(("find", key, (), False, limit))
 
     def starting_with(
         self, key: IndexKey = (), *, reverse: bool = False, limit: int | None = None
     ) -> list[R]:
         """As `find` on a sorted index, but in order, and a text in the last value is a prefix. `()` finds all."""
-        return self._read().search(self.name, ("starting_with", key, (), reverse, limit), self._selection)
+        return self._search(("starting_with", key, (), reverse, limit))
 
     def range(
         self,
@@ -115,4 +116,11 @@ class Index(Generic[R]):
             limit: The most records to return.
         """
         start, stop = (() if bound is None else bound for bound in (start, stop))
-        return self._read().search(self.name, ("range", start, stop, reverse, limit), self._selection)
+        return self._search(("range", start, stop, reverse, limit))
+
+    def _search(self, question: tuple[str, object, object, bool, int | None]) -> list[R]:
+        state = self._read()
+        try:
+            return state.search(self.name, question, self._selection)
+        except NeedsVersion as need:
+            return state.search(self.name, question, need.selection_for(state))

@@ -11,7 +11,7 @@ from uuid import UUID
 
 from . import _native
 from ._arguments import Names, names
-from ._class_reader import selection_of_class
+from ._class_reader import NeedsVersion, read_selected, selection_of_class
 from ._errors import InvalidError
 from ._notes import NoteWarning
 from ._pandas import HiddenFromPandas, key_in_column, to_pandas
@@ -61,7 +61,9 @@ class _Rows(Generic[R]):
         return zip(self._in_parts(state.keys), self._values(state))
 
     def _values(self, state: _native.State) -> Iterator[R]:
-        return self._in_parts(lambda name, part: state.values(name, part, self._selection))
+        return self._in_parts(
+            lambda name, part: read_selected(_native.State.values, state, name, part, self._selection)
+        )
 
     def _in_parts(self, read: Callable[[str, int], list[T] | None]) -> Iterator[T]:
         numbers = itertools.count()
@@ -140,7 +142,10 @@ class Table(_Rows[R]):
         return self._read().contains(self.name, key)
 
     def __getitem__(self, key: GivenKey) -> R:
-        record: R | None = self._get(self.name, key, self._selection)
+        try:
+            record: R | None = self._get(self.name, key, self._selection)
+        except NeedsVersion as need:
+            record = self._get_again(key, need)
         if record is None:
             raise KeyError(key)
         return record
@@ -151,8 +156,15 @@ class Table(_Rows[R]):
     def get(self, key: GivenKey, default: T) -> R | T: ...
     def get(self, key: GivenKey, default: object = None) -> object:
         """Returns the record with this key, or `default`. A key of another type is a `TypeError`."""
-        record = self._get(self.name, key, self._selection)
+        try:
+            record = self._get(self.name, key, self._selection)
+        except NeedsVersion as need:
+            record = self._get_again(key, need)
         return default if record is None else record
+
+    def _get_again(self, key: GivenKey, need: NeedsVersion) -> Any:
+        state = self._read()
+        return state.get(self.name, key, need.selection_for(state))
 
     def __call__(self, key: Any) -> R | None:
         """Does the same as `get` for `Series.map(table)`. A gap in the column has no record."""
@@ -163,7 +175,7 @@ class Table(_Rows[R]):
         """Returns the record or `None` for each key, all from the same version."""
         if isinstance(keys, str | bytes | Address):
             raise TypeError(f"expected several keys, found {keys!r}: pass a list, or call `get`")
-        return self._read().get_many(self.name, list(keys), self._selection)
+        return read_selected(_native.State.get_many, self._read(), self.name, list(keys), self._selection)
 
     @overload
     def find(self, *filters: str, sort: Names = (), limit: int | None = None) -> list[R]: ...
@@ -185,7 +197,8 @@ class Table(_Rows[R]):
             sort: The fields to sort by. `"-elevation"` sorts downwards; null is always last.
             limit: The most records to return.
         """
-        return self._read_for(filters).find(self.name, _search(filters, select, sort, limit), self._selection)
+        state, search = self._read_for(filters), _search(filters, select, sort, limit)
+        return read_selected(_native.State.find, state, self.name, search, self._selection)
 
     def count(self, *filters: str) -> int:
         """Returns the number of records for which all filters hold; see `find`."""

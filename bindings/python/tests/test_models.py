@@ -1,8 +1,10 @@
 """The names and the types that only pydantic knows. Its own `model_validate` gives the expected objects."""
 
-from datetime import timedelta
+from dataclasses import make_dataclass
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
 from pathlib import Path
-from typing import Literal
+from typing import Annotated, Literal
 
 import pydantic
 import pytest
@@ -136,3 +138,117 @@ def test_decoders_and_paths_are_refused(field, reason):
     publish({"value": "1"})
     with pytest.raises(InvalidError, match=f"Item.value .*{reason}"):
         hollowcast.open("items", require=create_model("Item", value=field))
+
+
+def publish_object(**values):
+    """Unlike those of a dict, the numbers and bools of such a class cannot be null."""
+    cls = make_dataclass("Item", [("id", int), *((name, type(each)) for name, each in values.items())])
+    hollowcast.publish("items", [cls(1, **values)], key="id", allow_missing=True)
+
+
+@pytest.mark.parametrize(("old", "new"), [(True, False), (False, True)])
+def test_names_that_the_version_does_not_fill_are_tried_last(old, new):
+    choices = AliasChoices("is_blocked", "blocked")
+    cls = create_model("Item", is_blocked=(bool, Field(validation_alias=choices)))
+    publish_object(blocked=old)
+    items = hollowcast.open("items", require=cls, indexes="Item.id")
+    table, index = items[cls], items.index("Item.id").select(cls)
+
+    def found():
+        items.refresh()
+        single = [table[1], table.get(1), index.get(1)]
+        return {each.is_blocked for each in [*single, *table.get_many([1]), *table.find(), *table.values()]}
+
+    publish_object(is_blocked=new)
+    assert found() == {new}
+    renamed = items.state()
+    hollowcast.rollback("items", 1)
+    assert found() == {old}
+    assert renamed[cls][1].is_blocked == new
+
+
+@pytest.mark.parametrize("extra", ["ignore", "forbid"])
+def test_a_union_does_not_see_the_members_that_a_record_lacks(extra):
+    class Percent(pydantic.BaseModel, extra=extra):
+        code: str
+        percent: int = 10
+
+    class Plain(pydantic.BaseModel, extra=extra):
+        code: str
+
+    class Gift(pydantic.BaseModel, extra=extra):
+        gift: str
+        note: str | None
+
+    cls = create_model("Item", id=int, deal=Percent | Plain | Gift)
+    deals = [
+        {"code": "a"},
+        {"code": "b", "percent": 5},
+        {"gift": "c", "note": None},
+        {"gift": "d", "note": "e"},
+    ]
+    rows = [{"id": id, "deal": deal} for id, deal in enumerate(deals)]
+    hollowcast.publish("items", rows, type="Item", key="id")
+    assert hollowcast.open("items", require=cls)[cls].find() == [cls.model_validate(row) for row in rows]
+
+
+@pytest.mark.parametrize("is_in_union", [False, True])
+def test_a_name_that_the_model_does_not_accept_is_refused_only_by_require(is_in_union, caplog):
+    class User(pydantic.BaseModel, alias_generator=to_camel):
+        name: str
+        is_blocked: bool = False
+
+    cls = create_model("Item", user=User | str if is_in_union else User)
+    publish({"user": {"name": "a", "is_blocked": True}})
+    assert not hollowcast.open("items")[cls][1].user.is_blocked
+    assert "User.is_blocked gets its default" in caplog.text and "populate_by_name" in caplog.text
+    with pytest.raises(InvalidError, match="User.is_blocked cannot be read.*populate_by_name"):
+        hollowcast.open("items", require=cls)
+
+
+def test_such_a_name_without_a_default_is_an_error():
+    publish({"unit_price": 1})
+    with pytest.raises(InvalidError, match="Item.unit_price cannot be read.*populate_by_name"):
+        hollowcast.open("items")[create_model("Item", unit_price=(int, Field(alias="unitPrice")))]
+
+
+def test_require_refuses_an_unfilled_field_that_breaks_a_limit():
+    publish_object()
+    publish_object(price=5)
+    publish({"price": 5, "tags": ["a"]})
+    hollowcast.rollback("items", 1)
+    for name, field, limit in [
+        ("price", pydantic.PositiveInt, "gt=0"),
+        ("price", pydantic.PositiveInt | None, "gt=0"),
+        ("tags", (list[str], Field(min_length=1)), "min_length=1"),
+    ]:
+        with pytest.raises(InvalidError, match=f"Item.{name}: .* {limit}"):
+            hollowcast.open("items", require=create_model("Item", **{name: field}))
+    mended = Annotated[pydantic.PositiveInt, pydantic.BeforeValidator(lambda price: price or 1)]
+    cls = create_model("Item", price=mended, tags=(list[str], Field(["b"], min_length=1)))
+    assert hollowcast.open("items", require=cls)[cls][1] == cls(price=1)
+
+
+def test_a_validator_gets_the_text_that_is_not_iso():
+    parse = pydantic.BeforeValidator(lambda text: "-".join(reversed(text.split("."))))
+    cls = create_model("Item", day=Annotated[date, parse])
+    publish({"day": "31.01.2024"})
+    assert hollowcast.open("items", require=cls)[cls][1].day == date(2024, 1, 31)
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "column", "expected"),
+    [
+        (date | str, "2024-01-31", "date", date(2024, 1, 31)),
+        (int | str, "2024-01-31", "date", "2024-01-31"),
+        (date | datetime, "2024-01-31", "date", date(2024, 1, 31)),
+        (datetime | date, "2024-01-31", "Text", date(2024, 1, 31)),
+        (date | datetime, "2024-01-31T00:00:00Z", "timestamp", datetime(2024, 1, 31, tzinfo=timezone.utc)),
+        (pydantic.PastDate, "2024-01-31", "date", date(2024, 1, 31)),
+        (Decimal | str, "1.5", "decimal", Decimal("1.5")),
+    ],
+)
+def test_a_strict_union_gets_the_class_of_the_logical_type(annotation, value, column, expected):
+    cls = create_model("Item", __config__={"strict": True}, value=annotation)
+    publish({"value": value}, columns={"value": column})
+    assert hollowcast.open("items", require=cls)[cls][1].value == expected

@@ -50,3 +50,19 @@ def test_an_array_gets_the_type_of_its_annotation():
             items[item_with(**{name: NDArray[element]})]
     with pytest.raises(InvalidError, match="Item.wide has the type .* cannot be stored"):
         hollowcast.publish("copy", [item_with(id=int, wide=floats)(1, item.wide)], key="id")
+
+
+@pytest.mark.parametrize(
+    ("element", "fitting", "misfit", "problem"),
+    [
+        (numpy.float64, [-(2**63), 2**53 + 2], [1, 2**54 - 1], "would round 18014398509481983"),
+        (numpy.float64, [], [2**63 - 1], "would round 9223372036854775807"),
+        (numpy.float32, [0.5, float("inf")], [float("inf"), -1e300], "too large for float32"),
+    ],
+)
+def test_a_number_that_the_array_cannot_hold_is_an_error(element, fitting, misfit, problem):
+    hollowcast.publish("items", pyarrow.table({"id": [1, 2], "v": [fitting, misfit]}), key="id")
+    table = hollowcast.open("items")[item_with(v=NDArray[element])]
+    assert table[1].v.tolist() == fitting
+    with pytest.raises(InvalidError, match=f"Item.v: .*{problem}"):
+        table[2]
