@@ -170,7 +170,15 @@ impl AvroTypes {
                 .map(|()| json);
             let bytes = name.len() + aliases.concat().len() + default.as_ref().map_or(0, Vec::len);
             self.count(bytes / NAME_BYTES, level)?;
-            Ok(Field { name: name.to_owned(), kind, is_nullable, aliases, default, number: None })
+            Ok(Field {
+                name: name.to_owned(),
+                kind,
+                is_nullable,
+                aliases,
+                default,
+                number: None,
+                encoding: None,
+            })
         });
         let fields = fields.collect::<Result<_, String>>()?;
         let names = schema["name"].as_str().map(str::to_owned).into_iter().chain(texts(&schema["aliases"]));

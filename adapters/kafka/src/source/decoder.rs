@@ -63,8 +63,9 @@ impl<'s> Decoder<'s> {
             kinds: [None, None],
             body: Body::Deletion,
         };
-        let header = |name| self.setup.registry.as_ref().and_then(|_| last_header(received, name));
-        let (key_header, value_header) = (header("__key_schema_id"), header("__value_schema_id"));
+        let key_header = self.setup.registry.as_ref().and_then(|_| last_header(received, "__key_schema_id"));
+        let has_framing = self.setup.registry.is_some() || self.setup.protobuf.is_some();
+        let value_header = has_framing.then(|| last_header(received, "__value_schema_id")).flatten();
         let body = match received.payload() {
             Some(bytes) => self.value(&mut message, value_header, bytes),
             None => Ok(Body::Deletion),
@@ -156,7 +157,7 @@ impl<'s> Decoder<'s> {
 
     fn value(&mut self, message: &mut Message, header: Option<&[u8]>, bytes: &[u8]) -> Result<Body, Failure> {
         if let Some(protobuf) = &self.setup.protobuf {
-            let (json, kind) = protobuf.value(message.topic, bytes)?;
+            let (json, kind) = protobuf.value(message.topic, header, bytes)?;
             message.kinds[1] = Some(kind);
             return Ok(Body::Record { json, unavailable: Vec::new() });
         }

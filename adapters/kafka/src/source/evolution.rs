@@ -193,21 +193,19 @@ impl Arrivals<'_> {
         let is_lost =
             |column: &&String| fields.get(*column).is_some_and(|field| lost.contains(type_name, field));
         let gone: Vec<_> = dropped.iter().filter(is_lost).map(String::as_str).collect();
-        // A new column of the row cannot fill a field within an object.
-        let is_new = |column: &&str| !fields.contains_key(*column) && !gone.iter().any(|it| it.contains('.'));
-        let new: Vec<_> = kind.members().iter().map(|column| column.name.as_str()).filter(is_new).collect();
-        let (columns, advice) = (gone.join(", "), fill_advice(type_name, &gone, &new));
-        let reason = match &self.setup.protobuf {
-            Some(protobuf) => format!(
-                "topic {name}: {} in kafka.descriptor_set lacks the field {columns}, which {type_name} has: {advice}; \
-                 otherwise restore it, or set source.allow_missing, which also removes its values from the records of \
-                 older messages",
-                protobuf.value_name(self.topic)
-            ),
-            None => format!(
+        let reason = if let Some(protobuf) = &self.setup.protobuf {
+            format!("topic {name}: {}", protobuf.describe_loss(self.topic, type_name, &gone, parent.tags()))
+        } else {
+            // A new column of the row cannot fill a field within an object.
+            let is_new =
+                |column: &&str| !fields.contains_key(*column) && !gone.iter().any(|it| it.contains('.'));
+            let new: Vec<_> =
+                kind.members().iter().map(|column| column.name.as_str()).filter(is_new).collect();
+            let (columns, advice) = (gone.join(", "), fill_advice(type_name, &gone, &new));
+            format!(
                 "topic {name}, partition {partition}, offset {offset}: the schema lacks the column {columns}, which {type_name} \
                  has: {advice}; otherwise restore it, or set source.allow_missing"
-            ),
+            )
         };
         Err(Error::new(ErrorKind::Invalid, reason).losing(lost).into())
     }

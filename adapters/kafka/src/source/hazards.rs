@@ -1,6 +1,6 @@
 //! Finds the signs that Debezium or Kafka Connect loses data, in a sample of the messages.
 //!
-//! It also passes on the warnings about unknown fields of Protobuf, which the decoder finds in all messages.
+//! It also passes on the warnings about unknown fields and other types of Protobuf, which the decoder finds.
 
 use std::sync::Arc;
 

@@ -6,6 +6,7 @@ use hollowcast::schema::infer::{ColumnLabel, ObjectShape, Place, Shape, field_na
 use hollowcast::schema::{DeclaredType, Logical, TimeUnit};
 use serde_json::Value;
 
+use super::protobuf::Encoding;
 use super::union::Union;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -54,8 +55,9 @@ pub(super) struct Field {
     pub(super) aliases: Vec<String>,
     /// As the JSON in which values arrive; none for null.
     pub(super) default: Option<Vec<u8>>,
-    /// Only a field of Protobuf has a number.
+    /// Only a field of Protobuf has a number and an encoding.
     pub(super) number: Option<u32>,
+    pub(super) encoding: Option<Arc<Encoding>>,
 }
 
 /// Leads to a record that was incomplete when it was named. It does not own the record, which contains it.
@@ -80,6 +82,7 @@ impl Field {
             aliases: Vec::new(),
             default: None,
             number: None,
+            encoding: None,
         }
     }
 }

@@ -138,6 +138,8 @@ fn trials_on_one_broker() -> Result<()> {
         protobuf::protobuf_fields_are_unknown_until_they_are_added,
         protobuf::protobuf_fields_are_renamed_or_removed_only_with_consent,
         protobuf::protobuf_numbers_change_only_if_the_version_is_replaced,
+        protobuf::protobuf_enums_grow_but_keep_their_numbers,
+        protobuf::protobuf_names_another_type_and_a_removed_raw_field,
         protobuf::protobuf_settings_are_named_at_startup_and_by_the_check,
         protobuf::protobuf_that_is_malformed_is_held_or_skipped,
         protobuf::protobuf_keeps_no_raw_bytes_beside_an_omitted_column,

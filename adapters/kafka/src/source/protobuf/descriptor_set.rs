@@ -28,6 +28,8 @@ pub(super) struct DescriptorSet<'b>(HashMap<String, Definition<'b>>);
 pub(super) struct Definition<'b> {
     pub(super) descriptor: Descriptor<'b>,
     pub(super) is_enum: bool,
+    /// Its index among the messages, or the enums, of its file or its outer message.
+    index: u64,
     /// The name and the syntax of its file.
     pub(super) file: &'b str,
     pub(super) syntax: &'b str,
@@ -68,8 +70,9 @@ impl<'b> DescriptorSet<'b> {
         let mut waiting = vec![(file.text(FILE_PACKAGE)?.to_owned(), file, FILE_DEFINITIONS)];
         while let Some((scope, parent, numbers)) = waiting.pop() {
             for (number, is_enum) in numbers.into_iter().zip([false, true]) {
-                for descriptor in parent.all(number) {
-                    let definition = Definition { descriptor: descriptor?, is_enum, file: name, syntax };
+                for (descriptor, index) in parent.all(number).zip(0..) {
+                    let definition =
+                        Definition { descriptor: descriptor?, is_enum, index, file: name, syntax };
                     let own = definition.descriptor.text(NAME)?;
                     let full = if scope.is_empty() { own.to_owned() } else { format!("{scope}.{own}") };
                     if self.add(&full, definition)? && !is_enum {
@@ -100,6 +103,14 @@ impl<'b> DescriptorSet<'b> {
     /// Finds a definition by its full name, and returns it with that name.
     pub(super) fn find(&self, name: &str) -> Option<(&str, Definition<'b>)> {
         self.0.get_key_value(name).map(|(name, definition)| (name.as_str(), *definition))
+    }
+
+    /// Returns the message indexes of a message: its index in each message around it, beginning with that in its file.
+    pub(super) fn position(&self, name: &str) -> Vec<u64> {
+        let scopes = std::iter::successors(Some(name), |name| name.rsplit_once('.').map(|(outer, _)| outer));
+        let mut indexes: Vec<_> = scopes.map_while(|name| self.0.get(name)).map(|it| it.index).collect();
+        indexes.reverse();
+        indexes
     }
 
     /// Returns the full name of a message whose own name is the last part of `name`.

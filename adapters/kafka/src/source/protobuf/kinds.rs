@@ -1,9 +1,12 @@
 //! Finds the kind of a message type, which declares the fields of its records.
 
+use std::sync::Arc;
+
 use hollowcast::schema::{DeclaredType, Logical, TimeUnit};
 
 use super::super::avro_types::{MAX_LEVELS, MAX_TYPES, NAME_BYTES};
 use super::super::kind::{Field, Kind};
+use super::encoding::Encoding;
 use super::types::{FieldType, Form, MessageType, Scalar, ValueType};
 
 struct Kinds<'t> {
@@ -48,7 +51,8 @@ impl Kinds<'_> {
         for field in declared {
             let kind = self.field(field, path_bytes + field.name.len() + 1)?;
             let (is_nullable, number) = (field.has_presence, Some(field.number));
-            fields.push(Field { is_nullable, number, ..Field::new(&field.name, kind) });
+            let encoding = Some(Arc::new(Encoding::of_field(field, self.types, &self.path)));
+            fields.push(Field { is_nullable, number, encoding, ..Field::new(&field.name, kind) });
         }
         self.path.pop();
         Ok(Kind::of_fields(fields))

@@ -8,8 +8,10 @@
 //! contradict those of the dataset.
 
 mod descriptor_set;
+mod encoding;
 mod kinds;
 mod numbers;
+mod other_type;
 mod scalars;
 mod settings;
 #[cfg(test)]
@@ -27,17 +29,22 @@ use hollowcast::{Error, ErrorKind, State};
 use hollowcast_records::ingest::json_lines::{MAX_LINE, Value};
 
 use super::formats::Payload;
-use super::kind::Kind;
+use super::kind::{Field, Kind};
 use super::message::push_name;
 use super::setup::Setup;
 use descriptor_set::DescriptorSet;
+pub(super) use encoding::Encoding;
 use numbers::Numbers;
+use other_type::OtherType;
 use transcoder::Transcoder;
-use types::{MessageType, TypeLoader};
+use types::{MessageType, TypeLoader, ValueType};
 use unknown_fields::{UnknownField, UnknownFields};
+use wire::{Indexes, WireType};
 
 /// Has a hash of the message types in use, and of the settings that choose them.
 pub(super) const TYPES_TAG: &str = "kafka.protobuf";
+/// Has `kafka.raw_field`, unless that is empty.
+const RAW_FIELD_TAG: &str = "kafka.raw_field";
 const MAX_MESSAGE_BYTES: usize = 16 << 20;
 
 /// The message types of all topics.
@@ -54,6 +61,7 @@ struct TopicTypes {
     key: Option<Root>,
     value: Root,
     unknown: UnknownFields,
+    other_type: OtherType,
 }
 
 /// The type of whole keys or values.
@@ -63,10 +71,18 @@ struct Root {
 }
 
 impl Protobuf {
-    /// Returns the JSON of a record, and its kind.
-    pub(super) fn value(&self, topic: usize, bytes: &[u8]) -> Result<(Vec<u8>, Arc<Kind>), String> {
-        let TopicTypes { value, unknown, .. } = &self.topics[topic];
-        let (transcoder, bare) = transcode(&self.types, value.index, bytes, MAX_LINE)?;
+    /// Returns the JSON of a record, and its kind. `header` has the framing if the value has no prefix.
+    pub(super) fn value(
+        &self,
+        topic: usize,
+        header: Option<&[u8]>,
+        bytes: &[u8],
+    ) -> Result<(Vec<u8>, Arc<Kind>), String> {
+        let TopicTypes { value, unknown, other_type, .. } = &self.topics[topic];
+        let (transcoder, indexes, bare) = transcode(&self.types, value.index, bytes, MAX_LINE)?;
+        if let Some(indexes) = indexes.or_else(|| wire::split_prefix(header?).ok()?.0) {
+            other_type.note(indexes);
+        }
         unknown.add(&transcoder.unknown);
         let mut json = transcoder.json;
         if let Some(name) = &self.raw_field {
@@ -81,7 +97,7 @@ impl Protobuf {
     /// Returns `None` if the keys of the topic are not Protobuf.
     pub(super) fn key(&self, topic: usize, bytes: &[u8]) -> Result<Option<Payload>, String> {
         let Some(key) = &self.topics[topic].key else { return Ok(None) };
-        let (transcoder, _) = transcode(&self.types, key.index, bytes, MAX_LINE)?;
+        let (transcoder, ..) = transcode(&self.types, key.index, bytes, MAX_LINE)?;
         // Keys that differ only in an ignored field would overwrite each other's records.
         if let Some(UnknownField { message, number }) = transcoder.unknown.first() {
             return Err(format!(
@@ -91,9 +107,10 @@ impl Protobuf {
         Ok(Some(Payload::new(&transcoder.json, Some(Arc::clone(&key.kind)))))
     }
 
-    /// Returns a warning for each unknown field that the values of a topic have shown since the last call.
+    /// Returns a warning for each unknown field, and for another type, that a topic has shown since the last call.
     pub(super) fn take_warnings(&self, topic: usize) -> Vec<String> {
-        self.topics[topic].unknown.take_warnings()
+        let TopicTypes { unknown, other_type, .. } = &self.topics[topic];
+        other_type.take_warning(self.value_name(topic)).into_iter().chain(unknown.take_warnings()).collect()
     }
 
     /// Returns the name of the message type of a topic's values.
@@ -101,27 +118,68 @@ impl Protobuf {
         &self.types[self.topics[topic].value.index].name
     }
 
-    /// Returns the tags for the versions after `continued`. Fails if a field of that version has changed its number.
+    /// Returns the tags for the versions after `continued`. Fails if a number has changed its meaning since that version.
     pub(super) fn tags_after(&self, continued: Option<&State>, setup: &Setup) -> Result<Tags> {
         let mut earlier = continued.map(|state| Numbers::of(state.tags())).unwrap_or_default();
         let mut numbers = Numbers::default();
         for (topic, TopicTypes { key, value, .. }) in setup.topics.iter().zip(&self.topics) {
             let renaming = setup.fill.renaming(&topic.type_name);
-            let key = key.as_ref().map(|key| renaming.kind("", &key.kind));
+            let key = key.as_ref().map(|key| renaming.kind("", &self.key_as_record(key)));
             let added =
                 numbers.add(&topic.type_name, (key.as_ref(), &renaming.kind("", &value.kind)), &mut earlier);
             added.map_err(|change| {
                 let version = continued.map_or(0, |state| state.version().0);
                 let reason = format!(
-                    "kafka.descriptor_set: {change}, so older messages would give it wrong values: restore the number, \
-                     or set source.replace_version = {version} to replace all records"
+                    "kafka.descriptor_set: {change}. To keep the change instead, first write all messages again with \
+                     the new types, and then set source.replace_version = {version}. That setting converts nothing: it \
+                     replaces all records, and reads any remaining older messages with the new types"
                 );
                 Error::new(ErrorKind::Conflict, reason)
             })?;
         }
         let mut tags = numbers.tags();
         tags.insert(TYPES_TAG.to_owned(), format!("{:016x}", self.hash));
+        tags.extend(self.raw_field.clone().map(|name| (RAW_FIELD_TAG.to_owned(), name)));
         Ok(tags)
+    }
+
+    /// Gives a key that is a single value, such as an `Int64Value`, a field under which its type is remembered.
+    fn key_as_record(&self, key: &Root) -> Kind {
+        if !key.kind.members().is_empty() {
+            return Kind::clone(&key.kind);
+        }
+        let encoding = Encoding::of_value(&ValueType::Message(key.index, WireType::Bytes), &self.types, &[]);
+        let whole = Field::new("(whole key)", Kind::clone(&key.kind));
+        Kind::of_fields(vec![Field { number: Some(0), encoding: Some(Arc::new(encoding)), ..whole }])
+    }
+
+    /// Explains why a type loses the columns `gone`, which the version with the tags `parent` fills.
+    ///
+    /// It advises no rename. A renamed field keeps its number, so [`Self::tags_after`] has already refused it.
+    pub(super) fn describe_loss(
+        &self,
+        topic: usize,
+        type_name: &str,
+        gone: &[&str],
+        parent: &Tags,
+    ) -> String {
+        let raw_field = parent.get(RAW_FIELD_TAG).map(String::as_str).filter(|name| gone.contains(name));
+        let removed: Vec<_> = gone.iter().copied().filter(|column| Some(*column) != raw_field).collect();
+        let mut reasons = Vec::new();
+        if !removed.is_empty() {
+            let (message, columns) = (self.value_name(topic), removed.join(", "));
+            reasons.push(format!(
+                "{message} in kafka.descriptor_set lacks the field {columns}, which {type_name} has: restore it, or set \
+                 source.allow_missing, which also removes its values from the records of older messages"
+            ));
+        }
+        if let Some(name) = raw_field {
+            reasons.push(format!(
+                "kafka.raw_field no longer names the field {name}, which {type_name} has: set kafka.raw_field = \
+                 {name:?} again, or set source.allow_missing, which removes the raw bytes from that field in all records"
+            ));
+        }
+        reasons.join("; ")
     }
 }
 
@@ -141,21 +199,27 @@ pub(super) fn is_unset(row: &Kind, column: &str, value: Value<'_>) -> bool {
     }
 }
 
-/// Returns the transcoder that has written a message, and the message without its prefix.
+/// Returns the transcoder that has written a message, the indexes in its prefix, and the bare message.
 fn transcode<'t, 'b>(
     types: &'t [MessageType],
     index: usize,
     bytes: &'b [u8],
     max_json_bytes: usize,
-) -> Result<(Transcoder<'t>, &'b [u8]), String> {
+) -> Result<(Transcoder<'t>, Option<Indexes<'b>>, &'b [u8]), String> {
     let invalid = |fault| format!("invalid Protobuf for {}: {fault}", types[index].name);
-    let bare = wire::without_prefix(bytes).map_err(invalid)?;
+    let (indexes, bare) = wire::split_prefix(bytes).map_err(invalid)?;
     if bare.len() > MAX_MESSAGE_BYTES {
         return Err(format!("expected at most {MAX_MESSAGE_BYTES} bytes of Protobuf, found {}", bare.len()));
     }
     let mut transcoder = Transcoder::new(types, max_json_bytes);
-    transcoder.root(index, bare).map_err(invalid)?;
-    Ok((transcoder, bare))
+    transcoder.root(index, bare).map_err(|fault| match indexes {
+        Some(_) => format!(
+            "{}; the message has Confluent's framing, so check that its writer puts message indexes after the schema id",
+            invalid(fault)
+        ),
+        None => invalid(fault),
+    })?;
+    Ok((transcoder, indexes, bare))
 }
 
 /// Decodes a value of the type `message` in a descriptor set to at most `max_json_bytes` of JSON, for the fuzz target.

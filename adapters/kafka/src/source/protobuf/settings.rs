@@ -13,6 +13,7 @@ use super::super::configuration::{Envelope, KafkaConfiguration, KeyFormat, Messa
 use super::super::kind::{Field, Kind};
 use super::super::setup::Topic;
 use super::descriptor_set::DescriptorSet;
+use super::other_type::OtherType;
 use super::types::{MessageType, TypeLoader};
 use super::{Protobuf, Root, TopicTypes, kinds};
 
@@ -60,7 +61,8 @@ impl Protobuf {
             if !kafka.raw_field.is_empty() {
                 value.kind = with_raw_field(&value, key.as_ref(), topic, &kafka.raw_field)?;
             }
-            Ok(TopicTypes { key, value, unknown: super::UnknownFields::default() })
+            let other_type = OtherType::new(set.position(&types[value.index].name));
+            Ok(TopicTypes { key, value, unknown: super::UnknownFields::default(), other_type })
         };
         let topics = topics.iter().zip(values).zip(keys).map(of_topic).collect::<Result<_>>()?;
         Ok(Self { types, topics, raw_field: Some(kafka.raw_field.clone()).filter(|it| !it.is_empty()), hash })

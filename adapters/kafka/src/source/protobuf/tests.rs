@@ -1,12 +1,20 @@
 //! The limits, and the encodings that no usual serializer writes. The suite `kafka` compares values with Google's
 //! decoder.
 
-use super::super::kind::Field;
+use super::super::long_tag;
 use super::*;
 
+const INT64: u64 = 3;
+const UINT64: u64 = 4;
 const INT32: u64 = 5;
 const STRING: u64 = 9;
 const MESSAGE: u64 = 11;
+const BYTES: u64 = 12;
+const UINT32: u64 = 13;
+const ENUM: u64 = 14;
+const SFIXED32: u64 = 15;
+const SINT32: u64 = 17;
+const SINT64: u64 = 18;
 const OPTIONAL: u64 = 1;
 const REPEATED: u64 = 3;
 
@@ -88,6 +96,9 @@ fn malformed_messages_are_refused() {
         (b"\x00\x00\x00\x00\x01", "message indexes"),
         (b"\x00\x00\x00\x00\x01\x01", "message indexes"),
         (b"\x00\x00\x00\x00\x01\xfe\xff\xff\xff\x0f\x02", "message indexes"),
+        // These prefixes lack the indexes, so the first fields are taken for them.
+        (b"\x00\x00\x00\x00\x01\x08\x01\x20\x02\x20\x20\x02", "no valid indexes"),
+        (b"\x00\x00\x00\x00\x01\x08\x02\x20\x02\x20\x02\x20", "has Confluent's framing"),
     ] {
         assert_refused(decode(bytes), reason);
     }
@@ -166,22 +177,123 @@ fn damaged_descriptor_sets_are_refused() {
     assert_refused(load(&[message("M", &[]), message("M", &[a])]), "two different definitions of M");
 }
 
+/// Returns the tags after `earlier` for the record type `Item`, whose message is `M` among these definitions.
+fn tags_after(earlier: &Tags, definitions: &[Vec<u8>]) -> Result<Tags, String> {
+    let bytes = set("", definitions);
+    let set = DescriptorSet::read(&bytes)?;
+    let mut loader = TypeLoader::new(&set);
+    let index = loader.message("M").unwrap();
+    let kind = kinds::of_root(&loader.finish()?.0, index)?;
+    let mut numbers = Numbers::default();
+    numbers.add("Item", (None, &kind), &mut Numbers::of(earlier))?;
+    Ok(numbers.tags())
+}
+
+fn enumeration(name: &str, values: &[(&str, u64)]) -> Vec<u8> {
+    let value =
+        |(name, number): &(&str, u64)| delimited(2, [delimited(1, name), integer(2, *number)].concat());
+    delimited(5, [delimited(1, name), values.iter().flat_map(value).collect()].concat())
+}
+
 /// The tag is a sample of the stored format. Add further samples, but do not change it.
 #[test]
 fn stored_numbers_are_obeyed_and_passed_on() {
-    let stored = r#"{"Item":{"key":{"id":1},"value":{"gone":7,"sizes":2,"sizes[].width":3}}}"#;
-    let tags = Tags::from([("kafka.numbers.0".to_owned(), stored.to_owned())]);
-    let record =
-        |name, number, kind| Kind::of_fields(vec![Field { number: Some(number), ..Field::new(name, kind) }]);
-    let after = |width| {
-        let (mut numbers, sizes) =
-            (Numbers::default(), Kind::List(Box::new(record("width", width, Kind::Any))));
-        numbers
-            .add("Item", (None, &record("sizes", 2, sizes)), &mut Numbers::of(&tags))
-            .map(|()| numbers.tags())
+    let stored = concat!(
+        r#"{"Item":{"key":{"id":[1,"string"]},"value":{"gone":[7,"enum",99],"sizes":[2,"repeated message"],"#,
+        r#""sizes[].width":[3,"int32"]},"enums":{"99":{"-1":"OFF","0":"ON"}}}}"#
+    );
+    let tags = long_tag::parts("kafka.numbers.", stored);
+    let after = |name, number, more: &[Vec<u8>]| {
+        let item = message("M", &[field("sizes", 2, (REPEATED, MESSAGE), "Size"), more.concat()]);
+        let size = message("Size", &[field(name, number, (OPTIONAL, INT32), "")]);
+        tags_after(&tags, &[item, size, enumeration("E", &[("OFF", 0)])])
     };
-    assert_eq!(after(3).unwrap(), tags);
-    assert_refused(after(4), "the field sizes[].width has changed its number from 3 to 4");
+    assert_eq!(after("width", 3, &[]).unwrap(), tags);
+    assert_refused(after("width", 4, &[]), "the field sizes[].width has changed its number from 3 to 4");
+    assert_refused(after("depth", 3, &[]), "the field sizes[].depth has taken its number 3");
+    assert_refused(after("width", 3, &[field("gone", 7, (OPTIONAL, ENUM), "E")]), "restore OFF = -1");
+    // Each message has its own numbers.
+    after("depth", 7, &[]).unwrap();
+}
+
+#[test]
+fn a_type_may_only_be_widened() {
+    let change = |old, new| {
+        let item = |declared| [message("M", &[field("a", 1, declared, "")])];
+        tags_after(&tags_after(&Tags::new(), &item(old))?, &item(new))
+    };
+    for label in [OPTIONAL, REPEATED] {
+        for (narrow, wide) in [(INT32, INT64), (UINT32, UINT64), (UINT32, INT64), (SINT32, SINT64)] {
+            change((label, narrow), (label, wide)).unwrap();
+            assert_refused(change((label, wide), (label, narrow)), "the field a has changed its type");
+        }
+        for (old, new) in [(INT32, SINT32), (INT32, UINT64), (INT32, SFIXED32), (STRING, BYTES)] {
+            assert_refused(change((label, old), (label, new)), "the field a has changed its type");
+        }
+    }
+    assert_refused(change((REPEATED, STRING), (OPTIONAL, STRING)), "from repeated string to string");
+}
+
+#[test]
+fn the_keys_and_values_of_a_map_keep_their_types() {
+    let item = |key, value| {
+        let (key, value) = (field("key", 1, (OPTIONAL, key), ""), field("value", 2, (OPTIONAL, value), ""));
+        let entry = message("Entry", &[key, value, delimited(7, integer(7, 1))]);
+        [message("M", &[field("a", 1, (REPEATED, MESSAGE), "Entry")]), entry]
+    };
+    let tags = tags_after(&Tags::new(), &item(INT32, INT32)).unwrap();
+    tags_after(&tags, &item(INT64, INT64)).unwrap();
+    assert_refused(tags_after(&tags, &item(SINT32, INT32)), "to map from sint32 to int32");
+    assert_refused(tags_after(&tags, &item(INT32, SINT32)), "to map from int32 to sint32");
+}
+
+#[test]
+fn an_enum_may_only_get_further_values() {
+    let after = |tags: &Tags, values: &[(&str, u64)]| {
+        tags_after(tags, &[message("M", &[field("a", 1, (OPTIONAL, ENUM), "E")]), enumeration("E", values)])
+    };
+    let first = after(&Tags::new(), &[("ACTIVE", 0), ("BLOCKED", 1)]).unwrap();
+    let shifted = after(&first, &[("UNKNOWN", 0), ("ACTIVE", 1), ("BLOCKED", 2)]);
+    assert_refused(shifted, "ACTIVE in older messages would become UNKNOWN");
+    let second = after(&first, &[("ACTIVE", 0), ("NEW", 2), ("BLOCKED", 1), ("ALIAS", 1)]).unwrap();
+    assert_refused(after(&second, &[("ACTIVE", 0), ("BLOCKED", 1)]), "NEW in older messages would become 2");
+}
+
+#[test]
+fn the_number_of_a_removed_field_stays_taken() {
+    let after = |tags: &Tags, fields: &[(&str, u64)]| {
+        let fields: Vec<_> =
+            fields.iter().map(|(name, number)| field(name, *number, (OPTIONAL, INT32), "")).collect();
+        tags_after(tags, &[message("M", &fields)])
+    };
+    let first = after(&Tags::new(), &[("cost", 3)]).unwrap();
+    assert_refused(after(&first, &[("net", 3)]), r#"add "Item=cost=net" to source.fill"#);
+    assert_refused(after(&first, &[("net", 3), ("cost", 4)]), "cost has changed its number from 3 to 4");
+    let later = after(&after(&first, &[("stock", 4)]).unwrap(), &[("stock", 4)]).unwrap();
+    assert_refused(after(&later, &[("stock", 4), ("discount", 3)]), "discount has taken its number 3");
+    after(&later, &[("stock", 4), ("cost", 3)]).unwrap();
+}
+
+#[test]
+fn other_message_indexes_are_reported_once() {
+    let outer = message("Outer", &["A", "B", "C"].map(|name| delimited(3, delimited(1, name))));
+    let bytes = set("shop.v1", &[message("First", &[]), enumeration("E", &[("A", 0)]), outer]);
+    let set = DescriptorSet::read(&bytes).unwrap();
+    for (name, same, other, found) in [
+        ("shop.v1.First", &[0_u8][..], &[2_u8, 2][..], "[1]"),
+        ("shop.v1.First", &[2, 0][..], &[4, 0, 0][..], "[0, 0]"),
+        ("shop.v1.Outer.C", &[4, 2, 4][..], &[0][..], "[0]"),
+    ] {
+        let other_type = OtherType::new(set.position(name));
+        let warning = |indexes: &[u8]| {
+            let prefix = [&[0, 0, 0, 0, 7][..], indexes].concat();
+            other_type.note(wire::split_prefix(&prefix).unwrap().0.unwrap());
+            other_type.take_warning(name)
+        };
+        assert_eq!(warning(same), None);
+        assert!(warning(other).unwrap().contains(&format!("the message indexes {found} in")));
+        assert_eq!(warning(other), None);
+    }
 }
 
 #[test]

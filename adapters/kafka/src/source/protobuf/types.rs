@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
-use xxhash_rust::xxh3::Xxh3;
+use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
 use super::descriptor_set::{Definition, Descriptor, DescriptorSet, NAME, damaged};
 use super::wire::{MAX_NUMBER, WireType};
@@ -82,7 +82,10 @@ pub(super) enum Scalar {
     Bytes,
 }
 
+#[derive(Debug, PartialEq)]
 pub(super) struct EnumType {
+    /// The hash of its definition.
+    pub(super) hash: u64,
     /// In the order of their declaration. The first name is the default.
     pub(super) names: Arc<[String]>,
     /// The index of the first name of each number.
@@ -138,6 +141,11 @@ impl ValueType {
 }
 
 impl EnumType {
+    /// Yields each number with the name that records get for it.
+    pub(super) fn values(&self) -> impl Iterator<Item = (i32, &str)> {
+        self.by_number.iter().map(|(number, at)| (*number, self.names[*at].as_str()))
+    }
+
     pub(super) fn name(&self, number: i32) -> Option<&str> {
         self.by_number.get(&number).map(|at| self.names[*at].as_str())
     }
@@ -239,7 +247,8 @@ impl<'s> TypeLoader<'s> {
         if names.is_empty() {
             return Err(damaged(&format!("the enum {name} has no values")));
         }
-        let loaded = Arc::new(EnumType { names: names.into(), by_number });
+        let loaded =
+            Arc::new(EnumType { hash: xxh3_64(definition.descriptor.0), names: names.into(), by_number });
         self.enums.insert(name, Arc::clone(&loaded));
         Ok(loaded)
     }

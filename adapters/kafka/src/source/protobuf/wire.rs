@@ -32,6 +32,17 @@ pub(super) struct Entry<'b> {
 /// The unread part of a message.
 pub(super) struct Wire<'b>(pub(super) &'b [u8]);
 
+/// The message indexes in Confluent's framing, without their count. They are valid varints, and none is negative.
+#[derive(Clone, Copy)]
+pub(super) struct Indexes<'b>(&'b [u8]);
+
+impl Indexes<'_> {
+    pub(super) fn values(self) -> impl Iterator<Item = u64> {
+        let mut wire = Wire(self.0);
+        std::iter::from_fn(move || if wire.0.is_empty() { None } else { wire.index() })
+    }
+}
+
 impl WireType {
     pub(super) fn describe(self) -> &'static str {
         match self {
@@ -91,6 +102,11 @@ impl<'b> Wire<'b> {
         self.value(0, WireType::Varint).map(|entry| entry.bits())
     }
 
+    /// Reads a message index or their count. Both are zigzag-encoded, so an odd number is negative.
+    fn index(&mut self) -> Option<u64> {
+        self.varint().ok().filter(|bits| bits % 2 == 0).map(|bits| bits / 2)
+    }
+
     fn take(&mut self, length: usize) -> Result<&'b [u8], Fault> {
         self.0.split_off(..length).ok_or_else(|| Fault::value("more bytes", "the end of a truncated message"))
     }
@@ -139,16 +155,21 @@ pub(super) fn too_deep() -> Fault {
     Fault::value(format!("at most {MAX_DEPTH} levels of messages"), "more")
 }
 
-/// Returns a message without the prefix that Confluent's serializers write: the id of a schema, and message indexes.
+/// Splits off the prefix that Confluent's serializers write: the id of a schema, and message indexes. Returns the
+/// indexes if there is a prefix, and the bare message.
 ///
 /// The prefix begins with the byte 0 or 1. No bare message does, because no field has the number 0.
-pub(super) fn without_prefix(bytes: &[u8]) -> Result<&[u8], Fault> {
-    let Some((_, rest)) = SchemaId::split(bytes) else { return Ok(bytes) };
-    let (mut wire, broken) = (Wire(rest), || Fault::value("message indexes after the schema id", "none"));
-    // The count is zigzag-encoded, so an odd number is negative.
-    let count = wire.varint().ok().filter(|count| count % 2 == 0).ok_or_else(broken)? / 2;
+pub(super) fn split_prefix(bytes: &[u8]) -> Result<(Option<Indexes<'_>>, &[u8]), Fault> {
+    let Some((_, rest)) = SchemaId::split(bytes) else { return Ok((None, bytes)) };
+    let broken =
+        || Fault::value("message indexes after the schema id of Confluent's framing", "no valid indexes");
+    let mut wire = Wire(rest);
+    let count = wire.index().ok_or_else(broken)?;
+    let start = wire.0;
     for _ in 0..count {
-        wire.varint().map_err(|_| broken())?;
+        wire.index().ok_or_else(broken)?;
     }
-    Ok(wire.0)
+    // The count 0 is short for the single index 0.
+    let indexes: &[u8] = if count == 0 { &[0] } else { &start[..start.len() - wire.0.len()] };
+    Ok((Some(Indexes(indexes)), wire.0))
 }

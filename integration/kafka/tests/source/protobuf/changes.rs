@@ -1,5 +1,7 @@
 //! Changes of the descriptor set.
 
+use std::time::Duration;
+
 use anyhow::{Result, ensure};
 use hollowcast_kafka_trials::{Service, Topic};
 use serde_json::{Value, json};
@@ -120,8 +122,11 @@ pub(crate) fn protobuf_fields_are_renamed_or_removed_only_with_consent(site: &Si
         FILL,
         &["lacks the field size.width", "also removes its values from the records of older"],
     )?;
-    shop.define("", "int32 width = 1;")?;
+    // A field with another number is no rename.
+    shop.define("int32 stock = 4;", "int32 width = 1;")?;
     shop.is_refused("", &["lacks the field price", "set source.allow_missing"])?;
+    ensure!(!shop.service.log().contains("source.fill"), "{}", shop.service.log());
+    shop.define("", "int32 width = 1;")?;
     shop.start("allow_missing = true")?;
     ensure!(shop.decoded()? == json!([{"id": "0", "size": {"width": 6}}]));
     shop.reaches_decoded()?;
@@ -133,6 +138,8 @@ pub(crate) fn protobuf_fields_are_renamed_or_removed_only_with_consent(site: &Si
     // The dataset still has the field, and remembers its number.
     shop.define("int32 price = 3;", "int32 width = 1;")?;
     shop.is_refused("", &["the field price has changed its number from 2 to 3"])?;
+    shop.define("int32 discount = 2;", "int32 width = 1;")?;
+    shop.is_refused("allow_missing = true", &["the field discount has taken its number 2"])?;
     shop.define("int32 price = 2;", "int32 width = 1;")?;
     shop.start("")?;
     shop.reaches_decoded()
@@ -142,13 +149,18 @@ pub(crate) fn protobuf_numbers_change_only_if_the_version_is_replaced(site: &Sit
     let mut shop = Shop::open(site)?;
     shop.define("int32 price = 2;", "int32 width = 2;")?;
     shop.is_refused("allow_missing = true", &["the field size.width has changed its number from 1 to 2"])?;
+    shop.define("sint32 net = 2;", "int32 width = 1;")?;
+    shop.is_refused("fill = ['price=net']", &["the field price has changed its type from int32 to sint32"])?;
     shop.define("int32 net = 3;", "int32 width = 1;")?;
     shop.is_refused("fill = ['price=net']", &["the field price has changed its number from 2 to 3"])?;
 
     shop.define("int32 price = 3;", "int32 width = 1;")?;
     shop.send("price: 8")?;
     let consent = format!("replace_version = {}", newest_version(&shop.service)?);
-    shop.is_refused("", &["the field price has changed its number from 2 to 3", &consent])?;
+    shop.is_refused(
+        "",
+        &["the field price has changed its number from 2 to 3", "first write all messages again", &consent],
+    )?;
     shop.start(&consent)?;
     ensure!(
         shop.decoded()? == json!([{"id": "0", "price": 0, "size": {"width": 6}}, {"id": "1", "price": 8}])
@@ -157,4 +169,36 @@ pub(crate) fn protobuf_numbers_change_only_if_the_version_is_replaced(site: &Sit
     shop.start("")?;
     shop.send("price: 9")?;
     shop.reaches_decoded()
+}
+
+pub(crate) fn protobuf_enums_grow_but_keep_their_numbers(site: &Site) -> Result<()> {
+    let item = |values: &str| format!("int32 price = 2; enum State {{ {values} }} State state = 3;");
+    let mut shop = Shop::open(site)?;
+    shop.service.kill();
+    shop.define(&item("ACTIVE = 0; BLOCKED = 1;"), "int32 width = 1;")?;
+    shop.send("state: BLOCKED")?;
+    shop.start("")?;
+    shop.reaches_decoded()?;
+    shop.define(&item("UNKNOWN = 0; ACTIVE = 1; BLOCKED = 2;"), "int32 width = 1;")?;
+    shop.is_refused("", &["the enum of the field state has changed", "restore ACTIVE = 0"])?;
+    shop.define(&item("ACTIVE = 0; BLOCKED = 1; CLOSED = 2;"), "int32 width = 1;")?;
+    shop.send("state: CLOSED")?;
+    shop.start("")?;
+    shop.reaches_decoded()
+}
+
+pub(crate) fn protobuf_names_another_type_and_a_removed_raw_field(site: &Site) -> Result<()> {
+    const WARNING: &str = "the message indexes [0] in its framing, but shop.v1.Item has [1]";
+    let mut shop = Shop::open(site)?;
+    ensure!(!shop.service.log().contains("message indexes"), "{}", shop.service.log());
+    send(&shop.topic, &Written::plain("1"), Some(&shop.oracle.value("shop.v1.Size", "", "header")?))?;
+    shop.service.logs(WARNING)?;
+
+    shop.service.start(&format!("{PROTOBUF}raw_field = 'proto'\n{KEY}"))?;
+    shop.service.until(Duration::from_millis(300), || {
+        contains(&shop.service.run(&["schema", "./data"])?, &["  proto "])
+    })?;
+    shop.is_refused("", &["kafka.raw_field no longer names the field proto"])?;
+    ensure!(!shop.service.log().contains("lacks the field"), "{}", shop.service.log());
+    Ok(())
 }
