@@ -80,7 +80,7 @@ async fn measure(options: &Options) -> anyhow::Result<()> {
     println!("{}", machine::description());
     let is_selected = |part| options.only.is_none_or(|only| only == part);
     if is_selected(Part::Announcements) {
-        announcements::measure(options.processes as usize, options.versions).await?;
+        Box::pin(announcements::measure(options.processes as usize, options.versions)).await?;
     }
     if is_selected(Part::ColdStarts) {
         cold::measure(options.records, options.bandwidth, options.starts).await?;
