@@ -25,13 +25,13 @@ fn skipped_lines_that_look_like_records_are_shown() {
     let read = |content, option| first("1.csv", content, &[option]).1;
     read("id,n\na,1\n\"c,d\",3\nSource: the shop,\n", "--skip-footer=2").fails(0, &["1.csv:3", "skip fewer"]);
     read("# colours\nid,n\n#fff,white\nred,red\n", "--comment=#").fails(0, &["1.csv:3", "\"#fff,white\""]);
+    read("id,n\na,1\nprovisional figures,\n", "--skip-footer=1").fails(0, &["1.csv:3", "may be a record"]);
     for (content, option) in [
         ("id,n\na,1\nTotal of all,1\n", "--skip-footer=1"),
-        ("id,n\na,1\nprovisional figures,\n", "--skip-footer=1"),
         ("#id,n\nid,n\na,1\n# sold out, sorry\n#more\n", "--comment=#"),
     ] {
         let result = read(content, option);
-        assert!(!result.stderr.contains("is skipped"), "{result:?}");
+        assert!(!result.stderr.contains("may be a record"), "{result:?}");
     }
 }
 

@@ -37,6 +37,12 @@ impl Cells<'_> {
         Advice::ColumnType { column: self.column.name.clone(), to: to.to_owned() }
     }
 
+    /// Advises the type that keeps the cells as they are written.
+    pub(super) fn keep_as_text(&self) -> Message {
+        Message::from(self.typed("Text"))
+            + if self.column.kind.is_some() { " and widen the field" } else { "" }
+    }
+
     pub(super) fn is_in_key(&self) -> bool {
         self.source.expected().key.contains(&self.column.name)
     }
@@ -111,7 +117,7 @@ impl Cells<'_> {
             (Some(Kind::Float), Some(cell), _) if !is_given => {
                 let facts =
                     begin(format!("has floats, so {} is rounded; to keep all digits, ", self.cite(cell)));
-                Some(facts + self.typed("Text") + " and widen the field")
+                Some(facts + self.keep_as_text())
             }
             (Some(Kind::Float), None, _) if !is_given => self.note_on_codes(),
             (Some(_), ..) => None,
@@ -126,7 +132,7 @@ impl Cells<'_> {
 
     /// Warns of cells that a column of floats changes if they are codes.
     fn note_on_codes(&self) -> Option<Message> {
-        let Self { column: Column { name, kind, .. }, seen, .. } = self;
+        let Self { column: Column { name, .. }, seen, .. } = self;
         let facts = match (&seen.twins, &seen.code) {
             (Some([first, second]), _) => {
                 format!("{} and {} become the same number", shown(&first.text), self.cite(second))
@@ -137,7 +143,7 @@ impl Cells<'_> {
             _ => return None,
         };
         let facts = Message::new(format!("column {name} has floats, so {facts}; if they are codes, "));
-        Some(facts + self.typed("Text") + if kind.is_some() { " and widen the field" } else { "" })
+        Some(facts + self.keep_as_text())
     }
 
     /// Warns of a cell such as `+4930`, which would make a new column text.
@@ -147,7 +153,7 @@ impl Cells<'_> {
         let cited = self.cite(&Sample::new(cell.line, &format!("+{}", cell.text)));
         let facts =
             Message::new(format!("column {name} has numbers, so {cited} loses its plus; if it is a code, "));
-        Some(facts + self.typed("Text") + " and widen the field")
+        Some(facts + self.keep_as_text())
     }
 
     /// Returns the type that keeps all digits of a new column, if its texts are numbers.
@@ -231,27 +237,17 @@ impl Cells<'_> {
             "column {name} has floats, so {} is rounded to {float:?}; to keep all digits, ",
             self.cite(cell)
         );
-        Some(
-            Message::new(facts)
-                + self.typed("Text")
-                + if kind.is_some() { " and widen the field" } else { "" },
-        )
+        Some(Message::new(facts) + self.keep_as_text())
     }
 
     /// Shows an error of a spreadsheet in a column of texts. A column of numbers refuses it.
-    pub(super) fn note_on_error_cell(&self) -> Option<Message> {
-        let cell =
-            self.seen.error.as_ref().filter(|_| matches!(self.column.kind, None | Some(Kind::Text)))?;
-        let facts = format!(
-            "column {} has the error {}, which is stored as text; ",
-            self.column.name,
-            self.cite(cell)
-        );
-        Some(
-            Message::new(facts)
+    pub(super) fn note_on_error(&self, cell: &Sample) -> Option<Message> {
+        let (name, cited) = (&self.column.name, self.cite(cell));
+        matches!(self.column.kind, None | Some(Kind::Text)).then(|| {
+            Message::new(format!("column {name} has the error {cited}, which is stored as text; "))
                 + "correct the formula, or if it stands for no value, "
-                + Advice::NullWord(cell.text.clone()),
-        )
+                + Advice::NullWord(cell.text.clone())
+        })
     }
 
     pub(super) fn note_on_shortened_number(&self) -> Option<Message> {

@@ -107,12 +107,9 @@ impl<'r> Findings<'r> {
         let skipped = |what: &str, remedy: &str, is_meant: fn(&RowFacts<'_>) -> bool| {
             let it = self.rows.iter().find(|it| it.kind == RowKind::Record && is_meant(it))?;
             let line = self.source.cite(it.row.line, "line", &[&self.header.plain_text(&it.row.text)]);
-            Some(Message::new(match it.is_alone && self.header.width() > 1 {
-                true => format!("{line} counts as {what}; if it is a record, {remedy}"),
-                false => {
-                    format!("{line} is skipped as {what}, but looks like a record; if it is one, {remedy}")
-                }
-            }))
+            Some(Message::new(format!(
+                "{line} counts as {what}, but may be a record; if it is one, {remedy}"
+            )))
         };
         let by_prefix = "quote its first cell, or choose a longer prefix";
         let notes = [
@@ -138,17 +135,12 @@ impl<'r> Findings<'r> {
         let (first, last) = (rows.first()?, rows.last()?);
         let lines = self.rows.get(self.headers).map_or(last.row.line, |record| record.row.line - 1);
         let labels: Vec<_> = rows.iter().map(|it| it.label).collect();
-        let facts = match labels.len() {
-            1 => {
-                source.cite(first.row.line, "row", &labels)
-                    + " counts as a record, but looks like a header; to leave it out, "
-            }
-            _ => {
-                source.cite(first.row.line, "rows", &labels)
-                    + " count as records, but look like headers; to leave them out, "
-            }
+        let (noun, facts) = match labels.len() {
+            1 => ("row", " counts as a record, but looks like a header; to leave it out, "),
+            _ => ("rows", " count as records, but look like headers; to leave them out, "),
         };
-        let mut note = Message::new(facts) + Advice::SkipLines(lines);
+        let mut note =
+            Message::new(source.cite(first.row.line, noun, &labels)) + facts + Advice::SkipLines(lines);
         if !header.has_given_names {
             note = note + " and " + Advice::Names + listed_names(header).unwrap_or_default();
         }

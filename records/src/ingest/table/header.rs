@@ -410,7 +410,8 @@ impl Header {
     }
 
     fn is_complete_without_quotes(&self, row: &str) -> bool {
-        row.lines().all(|line| line.split(char::from(self.dialect.delimiter.byte())).count() == self.width())
+        let mut lines = row.lines().filter(|line| !line.is_empty());
+        lines.all(|line| line.split(char::from(self.dialect.delimiter.byte())).count() == self.width())
     }
 
     /// Whether files with this delimiter are often written without regard to quotes.
@@ -439,9 +440,7 @@ impl Header {
     /// Refuses a quoted cell whose lines are complete rows: two stray quotes would make them one row.
     #[cold]
     fn refuse_swallowed_rows(&self, source: &Source, line: u64, row: &str) -> Result<(), InputError> {
-        let (delimiter, width) = (char::from(self.dialect.delimiter.byte()), self.is_used.len());
-        let mut lines = row.lines().filter(|text| !text.is_empty());
-        if !self.may_lack_quotes() || width < 2 || !lines.all(|text| text.split(delimiter).count() == width) {
+        if !self.may_lack_quotes() || self.width() < 2 || !self.is_complete_without_quotes(row) {
             return Ok(());
         }
         let found = format!("a quote that makes one row of {} complete ones", row.lines().count());

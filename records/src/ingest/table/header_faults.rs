@@ -48,9 +48,7 @@ pub(super) fn note_on_header(source: &Source, header: &Header, columns: &[Seen])
     }
     let is_series =
         |(at, cell): &(usize, &String)| header.name_at(*at).is_some_and(is_year) && !is_year(cell);
-    if header.first_cells.iter().enumerate().filter(is_series).count() > 1 {
-        return None;
-    }
+    let has_series = header.first_cells.iter().enumerate().filter(is_series).count() > 1;
     let is_value = |(at, cell): (usize, &String)| {
         header.name_at(at).is_some_and(|name| is_like(name, cell) && (at == 0 || !is_year(name)))
     };
@@ -62,7 +60,9 @@ pub(super) fn note_on_header(source: &Source, header: &Header, columns: &[Seen])
     // Among texts, only a name that the user knows tells a header from a record. A missing key is an error anyway.
     let is_known = !expected.key.is_empty() || expected.has_fields();
     let has_value = header.first_cells.iter().enumerate().any(is_value);
-    if header.names().zip(columns).any(is_heading) || (is_known && !has_value) {
+    let has_names = has_series || header.names().zip(columns).any(is_heading) || (is_known && !has_value);
+    let is_new = expected.key.is_empty() && header.columns.iter().all(|column| column.kind.is_none());
+    if has_names && !(is_new && is_record(header.names().take(1).map(String::as_str))) {
         return None;
     }
     let names = shown(&header.names().take(4).cloned().collect::<Vec<_>>().join(", "));

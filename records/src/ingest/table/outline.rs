@@ -40,7 +40,7 @@ pub(super) enum Mark {
     Words,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent observations")]
 pub(super) struct Row<'a> {
     pub(super) line: u64,
@@ -128,17 +128,7 @@ impl<'a> Outline<'a> {
                 .map(|_| Mark::Words),
         };
         self.comments += u64::from(mark == Some(Mark::Comment));
-        let (follows_dropped, is_skipped_footer, is_skipped_comment) = (false, false, false);
-        self.rows.push(Row {
-            line,
-            text,
-            width,
-            mark,
-            is_below_gap,
-            follows_dropped,
-            is_skipped_footer,
-            is_skipped_comment,
-        });
+        self.rows.push(Row { line, text, width, mark, is_below_gap, ..Row::default() });
         if self.rows.len() >= MAX_ROWS {
             self.thin(header);
         }

@@ -13,7 +13,6 @@ use super::expected::{Kind, folded};
 use super::findings::Findings;
 use super::header_faults::{if_no_header, note_on_header, note_on_replaced_header};
 use super::inline_comments::InlineComments;
-use super::preamble::is_record;
 use super::survey::{Sample, Survey};
 use crate::ingest::encoding::utf8_sample;
 use crate::ingest::error::shown;
@@ -112,17 +111,6 @@ impl Remarks {
         Ok(())
     }
 
-    pub(super) fn about_cells(
-        &mut self,
-        source: &Source,
-        header: &Header,
-        survey: &Survey,
-    ) -> Result<(), InputError> {
-        let notes = source.sheet()?.into_iter().flat_map(|sheet| sheet.notes(source, header, survey));
-        notes.for_each(|(topic, column, note)| self.note(topic, column, note));
-        Ok(())
-    }
-
     pub(super) fn about_table(
         &mut self,
         source: &Source,
@@ -133,13 +121,10 @@ impl Remarks {
         let findings = Findings::of(source, header, &survey.outline);
         let (header_lines, note) = findings.further_headers(&survey.columns).unzip();
         self.header_lines = self.header_lines.or(header_lines);
-        let notes = note
-            .map(|note| ("another header", note))
-            .into_iter()
-            .chain(findings.notes(survey.records.side.count));
-        for (topic, note) in
-            notes.chain(note_on_replaced_header(source, header)?.map(|note| ("skipped header", note)))
-        {
+        let further = note.map(|note| ("another header", note));
+        let replaced = note_on_replaced_header(source, header)?.map(|note| ("skipped header", note));
+        let on_rows = findings.notes(survey.records.side.count);
+        for (topic, note) in further.into_iter().chain(on_rows).chain(replaced) {
             self.doubt(topic, "", note);
         }
         if let Some(note) = survey.backslashes.note(source, header.dialect) {
@@ -188,6 +173,8 @@ impl Remarks {
             }
         }
         self.about_columns(source, header, survey, header_lines);
+        let notes = source.sheet()?.into_iter().flat_map(|sheet| sheet.notes(source, header, survey));
+        notes.for_each(|(topic, column, note)| self.note(topic, column, note));
         Ok(())
     }
 
@@ -225,7 +212,7 @@ impl Remarks {
             let notes = [
                 ("plus", cells.note_on_plus()),
                 ("null word", cells.note_on_null_word()),
-                ("error cell", cells.note_on_error_cell()),
+                ("error cell", seen.error.as_ref().and_then(|cell| cells.note_on_error(cell))),
                 ("shortened", cells.note_on_shortened_number()),
             ];
             for (topic, note) in notes {
@@ -250,10 +237,7 @@ impl Remarks {
             return;
         }
         let has_delimiter = |cell: &Sample| cell.text.contains([';', '\t', '|']);
-        if is_record(header.names().take(1).map(String::as_str)) {
-            let note = format!("{file}:{}: the names of the columns look like values", header.line);
-            self.note("header", "", Message::new(note) + "; " + if_no_header());
-        } else if matches!(&survey.columns[..], [only] if only.text.as_ref().is_some_and(has_delimiter)) {
+        if matches!(&survey.columns[..], [only] if only.text.as_ref().is_some_and(has_delimiter)) {
             self.note("header", "", Message::new(format!("{file} has one column; ")) + header.if_title());
         }
     }

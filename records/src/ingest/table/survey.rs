@@ -5,6 +5,7 @@ use std::collections::hash_map::Entry;
 
 use hollowcast::schema::infer::{Member, ObjectShape, Place, Shape};
 
+use super::column::Column;
 use super::damage::{DigitCheck, is_error_cell, is_shortened};
 use super::escapes::Backslashes;
 use super::expected::Kind;
@@ -92,7 +93,7 @@ pub(super) struct Seen {
 }
 
 /// The rows of a chunk, or of a file.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Survey {
     pub(super) records: ObjectShape,
     pub(super) columns: Vec<Seen>,
@@ -162,7 +163,6 @@ pub(in crate::ingest) fn survey(
         seen.text.take_if(|_| expected.is_given(&column.name));
     }
     remarks.about_table(source, &header, &all)?;
-    remarks.about_cells(source, &header, &all)?;
     let mut members = Vec::new();
     for (column, seen) in header.columns.iter().zip(all.columns) {
         let is_ambiguous = header.has_semicolons()
@@ -189,18 +189,8 @@ impl Survey {
     fn new(header: &Header) -> Self {
         let digit_check =
             DigitCheck { tries_left: (DIGIT_CHECKS / header.columns.len().max(1)).max(2) as u8 };
-        Self {
-            records: ObjectShape::default(),
-            columns: header
-                .columns
-                .iter()
-                .map(|column| Seen { digit_check, texts: Texts::new(column.kind), ..Seen::default() })
-                .collect(),
-            odd_rows: OddRows::default(),
-            outline: Outline::default(),
-            backslashes: Backslashes::default(),
-            inline_comment: None,
-        }
+        let seen = |column: &Column| Seen { digit_check, texts: Texts::new(column.kind), ..Seen::default() };
+        Self { columns: header.columns.iter().map(seen).collect(), ..Self::default() }
     }
 
     fn add(&mut self, header: &Header, place: Place, cells: &[Cell<'_>]) {

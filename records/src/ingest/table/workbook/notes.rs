@@ -8,8 +8,9 @@ use super::Sheet;
 use super::cells::Cell;
 use crate::ingest::Source;
 use crate::ingest::table::Header;
+use crate::ingest::table::cell_notes::Cells;
 use crate::ingest::table::expected::Kind;
-use crate::ingest::table::survey::Survey;
+use crate::ingest::table::survey::{Sample, Survey};
 
 /// What the CSV of a sheet does not show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,24 +46,20 @@ impl Sheet {
         survey: &Survey,
     ) -> Vec<(&'static str, &'h str, Message)> {
         let columns = header.columns.iter().zip(&survey.columns);
-        let columns: HashMap<_, _> =
-            columns.map(|(column, seen)| (&*column.name, (column.kind, seen))).collect();
+        let columns: HashMap<_, _> = columns.map(|(column, seen)| (&*column.name, (column, seen))).collect();
         let note = |(&(position, oddity), (line, text)): (&(u32, Oddity), &(u32, String))| {
             let name = header.name_at(position as usize)?;
-            let ((kind, seen), place) = (*columns.get(name)?, format!("{}:{line}", source.name()));
-            let typed = |to: &str| Advice::ColumnType { column: name.to_owned(), to: to.to_owned() };
-            let is_given = source.table().expected.is_given(name);
+            let ((column, seen), place) = (*columns.get(name)?, format!("{}:{line}", source.name()));
+            let cells = Cells { source, header, column, seen, with_points: None };
+            let is_text = column.kind.map_or(seen.shape.text.seen(), |it| it == Kind::Text);
             let (topic, note) = match oddity {
                 // A text keeps the zeros.
-                Oddity::Zeros if is_given || kind.map_or(seen.shape.text.seen(), |it| it == Kind::Text) => {
-                    return None;
-                }
+                Oddity::Zeros if is_text || source.expected().is_given(name) => return None,
                 Oddity::Zeros => {
                     let facts = format!(
                         "column {name} has numbers, so {text} in {place} loses the zeros of its format; to keep them, "
                     );
-                    let widen = if kind.is_some() { " and widen the field" } else { "" };
-                    ("zeros", Message::new(facts) + typed("Text") + widen)
+                    ("zeros", Message::new(facts) + cells.keep_as_text())
                 }
                 Oddity::NoDate => {
                     let note = format!(
@@ -77,14 +74,7 @@ impl Sheet {
                     );
                     ("long time", Message::new(facts) + Advice::KeepHiddenDates)
                 }
-                // Other fields refuse it.
-                Oddity::Error if kind.is_some_and(|kind| kind != Kind::Text) => return None,
-                Oddity::Error => {
-                    let facts = format!(
-                        "column {name} has the error {text:?} in {place}, which is stored as text; correct the formula, or if it stands for no value, "
-                    );
-                    ("error cell", Message::new(facts) + Advice::NullWord(text.clone()))
-                }
+                Oddity::Error => ("error cell", cells.note_on_error(&Sample::new((*line).into(), text))?),
                 Oddity::MergedColumns => {
                     header.name_at(position as usize + 1).filter(|next| !next.is_empty())?;
                     let note = format!(
