@@ -61,7 +61,7 @@ impl TypeInput {
         is_null.then(|| Message::new("; if it stands for no value, ") + advice)
     }
 
-    /// Advises the usual patterns that read a text: two if the day and the month can be swapped.
+    /// Advises the usual patterns that read a text: several if the order of its parts is ambiguous.
     fn pattern_for(&self, path: &str, text: &str, schema: &Schema) -> Option<Message> {
         let field = self.field_in(schema, path)?;
         let label = field
@@ -77,11 +77,15 @@ impl TypeInput {
     }
 }
 
-/// Returns the types with a usual pattern that read a text. If the day and the month can be swapped, the month comes first.
+/// Returns the types with a usual pattern that read a text. Those that begin with the month come first, then the day, then the year.
 pub(super) fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
     let usual = ApparentType::of([text.to_owned()]).map(|it| it.name().to_owned()).unwrap_or_default();
     let swapped = usual.replace("(%m/%d", "(%d/%m").replace("(%m-%d", "(%d-%m");
-    let mut types = vec![usual, swapped];
+    let year_first = swapped
+        .replace("%d/%m/%y", "%y/%m/%d")
+        .replace("%d.%m.%y", "%y.%m.%d")
+        .replace("%d-%b-%y", "%y-%b-%d");
+    let mut types = vec![usual, swapped, year_first];
     types.dedup();
     let reading = |to: String| {
         let pattern = DatePattern::of_type(&to)?.ok().filter(|pattern| pattern.plain(text).is_ok())?;
@@ -90,15 +94,20 @@ pub(super) fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
     types.into_iter().filter_map(reading).collect()
 }
 
-/// Continues a condition with these [`usual_patterns`]. Of two, each gets its own condition, so that neither is recommended.
+/// Continues a condition with these [`usual_patterns`]. Of several, each gets its own condition, so that none is recommended.
 pub(super) fn pattern_advice(column: &str, patterns: Vec<(String, DatePattern)>) -> Option<Message> {
-    let mut advice = patterns.into_iter().map(|(to, _)| Advice::ColumnType { column: column.to_owned(), to });
-    Some(match (advice.next()?, advice.next()) {
-        (only, None) => Message::new(", ") + only,
-        (one, Some(other)) => {
-            Message::new(" and the month comes first, ") + one + "; if the day comes first, " + other
-        }
-    })
+    let is_ambiguous = patterns.len() > 1;
+    let readings = patterns.into_iter().enumerate().map(|(at, (to, _))| {
+        let parts = [("(%m", "month"), ("(%y", "year")];
+        let part = parts.into_iter().find(|(start, _)| to.contains(start)).map_or("day", |(_, part)| part);
+        let condition = match at {
+            _ if !is_ambiguous => ", ".to_owned(),
+            0 => format!(" and the {part} comes first, "),
+            _ => format!("; if the {part} comes first, "),
+        };
+        Message::new(condition) + Advice::ColumnType { column: column.to_owned(), to }
+    });
+    readings.reduce(|all, next| all + next)
 }
 
 fn is_duplicate(error: &Error) -> bool {

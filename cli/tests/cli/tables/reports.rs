@@ -127,6 +127,72 @@ mod busy {
     }
 
     #[test]
+    fn punctuation_and_other_languages_hide_no_sum() {
+        let marked = ["Sub-total", "Grand-Total", "Total*", "Total.", "** Total **", "Total, all items"];
+        for label in marked.into_iter().chain(["Gesamtergebnis", "Totaal", "Totale", "合計"]) {
+            let content = format!("{FILMS}\"{label}\",19,479.75\n");
+            first("1.csv", content, &[]).1.fails(0, &["1.csv:4", "like a sum", "--skip-footer 1"]);
+        }
+        let result = first("1.csv", format!("{FILMS}requests_total,1,2.5\n"), &[]).1.succeeds();
+        assert!(!result.stderr.contains("counts as"), "{result:?}");
+    }
+
+    #[test]
+    fn a_sum_in_any_cell_of_the_key_gets_a_note() {
+        let rows = |region| (0..200).map(|id| format!("{region},T-{id},1\n")).collect::<String>();
+        for (rest, advice) in [(String::new(), "--skip-footer 1"), (rows("S"), "remove all sums")] {
+            let content = format!("region,name,n\n{}N,Total,200\n{rest}", rows("N"));
+            publish(&Sandbox::new(), "1.csv", content, &["--type=Tea", "--key=region,name"])
+                .fails(0, &["1.csv:202", "\"Total\"", advice]);
+        }
+    }
+
+    #[test]
+    fn the_sums_of_accounts_get_a_note_and_films_do_not() {
+        let accounts =
+            "id,n\nSales,12\nFees,8\nTotal Income,20\nRent,3\nWages,9\nTotal Expenses,12\nNet Profit,8\n";
+        first("1.csv", accounts, &[]).1.fails(0, &["1.csv:4", "remove all sums"]);
+        for films in
+            ["Total Recall", "Total Eclipse,1,2.5\nTotal Recall", "Dim Sum,1,2.5\nJaws,1,2.5\nTotal Recall"]
+        {
+            let result = first("1.csv", format!("{FILMS}{films},3,4.5\nUp,1,2.5\n"), &[]).1.succeeds();
+            assert!(!result.stderr.contains("counts as"), "{result:?}");
+        }
+    }
+
+    #[test]
+    fn a_header_with_known_names_is_not_called_a_title() {
+        let sandbox = dataset("id,name,age\na,Lee,3\n");
+        for content in ["id,name,age\na,Lee, Ann,3\n", "id,name,age,,\na,Lee, Ann,3,\n"] {
+            for refused in [publish(&sandbox, "2.csv", content, &[]), first("2.csv", content, &[]).1] {
+                refused.fails(3, &["2.csv:2"]);
+                assert!(!refused.stderr.contains("--skip-lines"), "{refused:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_date_with_a_short_year_gets_each_pattern() {
+        for (day, expected) in [
+            ("26/03/01", &["day comes first", "%d/%m/%y", "year comes first", "%y/%m/%d"][..]),
+            ("01/03/26", &["month comes first", "%m/%d/%y", "%d/%m/%y", "%y/%m/%d"]),
+            ("26.03.01", &["%d.%m.%y", "%y.%m.%d"]),
+        ] {
+            first("1.csv", format!("id,day\n1,{day}\n"), &["--column=day=date"]).1.fails(3, expected);
+        }
+    }
+
+    #[test]
+    fn the_note_on_separators_says_how_to_retype_the_published_field() {
+        let content = "id,price\nA,\"1.200,50\"\n";
+        let (sandbox, result) = first("1.csv", content, &[]);
+        result.fails(0, &["--decimal-comma", "--drop-type Tea", "--column price=Float64"]);
+        let options = ["--decimal-comma", "--drop-type=Tea", "--column=price=Float64"];
+        publish(&sandbox, "1.csv", content, &options).succeeds();
+        assert_eq!(records(&sandbox), "{'id':'A','price':1200.5}");
+    }
+
+    #[test]
     fn records_of_another_sort_are_no_footer() {
         for count in [3, 300] {
             let rows = |prefix: &str| {
@@ -145,7 +211,10 @@ mod busy {
             ("Subtotal:", true),
             ("Total revenue", true),
             ("Total (4 items)", true),
+            ("Sub-total", true),
+            ("** Total **", true),
             ("Total Recall", false),
+            ("total.example", false),
             ("TOTAL RECALL (1990)", false),
             ("Dim Sum", false),
         ] {

@@ -79,8 +79,18 @@ impl<'r> Findings<'r> {
         // Pivot tables label their subtotals like names, but they also end with a sum.
         let ends_with_sum = self.rows[self.footer..].iter().any(|it| it.kind == RowKind::Sum);
         let is_subtotal = |it: &RowFacts<'_>| ends_with_sum && it.label.to_lowercase().ends_with("total");
+        // Accounts have several sums such as `Total Income`, and end with a result directly below the last sum.
+        let last_sum = self.rows[..self.footer].iter().nth_back(1).filter(|it| it.kind == RowKind::Sum);
+        let first_word = |it: &RowFacts<'_>| it.label.split(' ').next().map(str::to_lowercase);
+        let is_in_accounts = |it: &RowFacts<'_>| {
+            last_sum.is_some_and(|last| {
+                it.row.line + 1 < last.row.line
+                    && it.label != last.label
+                    && first_word(it) == first_word(last)
+            })
+        };
         let among_records = self.body().find_map(|it| match it.kind {
-            RowKind::Sum if !it.may_be_name() || is_subtotal(it) => {
+            RowKind::Sum if !it.may_be_name() || is_subtotal(it) || is_in_accounts(it) => {
                 Some(counts(it, "; if it is a sum or a subtotal, remove all sums from the file"))
             }
             RowKind::Header | RowKind::Footnote | RowKind::Trailer if it.row.is_below_gap => {

@@ -34,6 +34,8 @@ pub(in crate::ingest) struct Header {
     pub(super) first_cells: Vec<String>,
     /// The position of the last number in the first record.
     pub(super) number_position: Option<usize>,
+    /// The positions of the cells of the key, except for the first cell of a row.
+    pub(super) later_key_positions: Vec<usize>,
     pub(super) dialect: Dialect,
     /// The header as the file has it.
     pub(super) written: String,
@@ -219,7 +221,11 @@ impl Header {
         let (copies, copied): (Vec<_>, Vec<_>) = copied.into_iter().unzip();
         columns.extend(copied);
         omitted.iter().for_each(|at| is_used[*at] = false);
+        let named = (0..cells.len()).filter(|at| is_used[*at]).zip(&columns);
+        let in_key = named.filter(|(at, column)| *at > 0 && expected.key.contains(&column.name));
+        let later_key_positions = in_key.map(|(at, _)| at).collect();
         Ok(Self {
+            later_key_positions,
             respelled: (0..columns.len()).filter(|at| columns[*at].may_respell()).collect(),
             named_width: cells.iter().rposition(is_named).map_or(0, |last| last + 1),
             usual_width: 0,
@@ -374,7 +380,9 @@ impl Header {
             let fault = Fault::value(format!("{expected} cells, one for each column"), found_text);
             let error = source.error(line, fault);
             return Err(match cells.iter().any(|cell| cell.form == Form::Quoted) {
-                _ if found > expected && found == self.usual_width => error.advising(self.if_title()),
+                _ if found > expected && found == self.usual_width => {
+                    self.if_title(source).into_iter().fold(error, InputError::advising)
+                }
                 true if found < expected
                     && self.may_lack_quotes()
                     && self.is_complete_without_quotes(row) =>
@@ -390,9 +398,11 @@ impl Header {
         if let Some((position, cell)) = stray {
             let expected = format!("no value in column {}, because it has no name", position + 1);
             let error = source.error(line, Fault::value(expected, shown(&cell.text)));
-            let advice =
-                if self.has_given_names { Message::default() } else { Message::from(Advice::Names) + "; " };
-            return Err(error.advising(advice + self.if_title()));
+            return Err(error.advising(match self.if_title(source) {
+                Some(advice) if self.has_given_names => advice,
+                Some(advice) => Message::from(Advice::Names) + "; " + advice,
+                None => Advice::Names.into(),
+            }));
         }
         let mut is_used = self.is_used.iter();
         cells.retain(|_| is_used.next() == Some(&true));
@@ -400,13 +410,14 @@ impl Header {
         Ok(())
     }
 
-    /// Returns the advice for a header with fewer names than the rows have cells.
-    pub(super) fn if_title(&self) -> Message {
+    /// Returns the advice for a header with fewer names than the rows have cells. A row that names a known column is no title.
+    pub(super) fn if_title(&self, source: &Source) -> Option<Message> {
         if self.has_given_names {
-            return Message::from(Advice::Names) + ", one name for each cell";
+            return Some(Message::from(Advice::Names) + ", one name for each cell");
         }
         let names: Vec<_> = self.names().filter(|name| !name.is_empty()).take(3).cloned().collect();
-        if_title(self.line, &names.join(" "))
+        let is_known = self.names().any(|name| !name.is_empty() && source.expected().has(name));
+        (!is_known).then(|| if_title(self.line, &names.join(" ")))
     }
 
     fn is_complete_without_quotes(&self, row: &str) -> bool {

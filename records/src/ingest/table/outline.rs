@@ -113,11 +113,12 @@ impl<'a> Outline<'a> {
         }
         let has_word =
             |at: usize| cells.get(at).is_some_and(|cell| cell.text.starts_with(char::is_alphabetic));
+        let has_sum = |at: &usize| cells.get(*at).is_some_and(|cell| is_sum(&cell.text));
         let mark = match label.text.as_bytes() {
             [..=b'/' | b';', ..] if header.comment_in(&text).is_some() => Some(Mark::Comment),
             _ if width > header.width() => Some(Mark::Long),
             _ if width < header.width() && self.is_completed_by(header, width) => Some(Mark::Continuation),
-            _ if is_sum(label.text.trim_ascii()) => Some(Mark::Sum),
+            _ if is_sum(&label.text) || header.later_key_positions.iter().any(has_sum) => Some(Mark::Sum),
             _ if width < header.width() => Some(if width == 1 { Mark::Lone } else { Mark::Short }),
             _ if is_below_gap => Some(Mark::BelowGap),
             _ if header.number_position.is_some_and(has_word) => Some(Mark::Words),

@@ -159,7 +159,7 @@ impl Remarks {
             );
         }
         if settings.expected.key.is_empty() {
-            self.about_keyless(file, header, survey);
+            self.about_keyless(source, header, survey);
         }
         if let Some(note) = note_on_header(source, header, &survey.columns).filter(|_| header_lines.is_none())
         {
@@ -201,7 +201,7 @@ impl Remarks {
             let is_null = |advice: &Advice| matches!(advice, Advice::NullWord(_));
             let on_null = cells.note_on_null_text().filter(|_| !advice().any(is_null));
             let readings = advice().filter(|advice| !is_null(advice)).count();
-            match on_type {
+            match on_type.map(|note| cells.with_retyping(note)) {
                 Some(note) if readings > 1 => self.doubt("type", &column.name, note),
                 Some(note) => self.note("type", &column.name, note),
                 None => {}
@@ -227,7 +227,8 @@ impl Remarks {
     }
 
     /// Reports what a key would have shown.
-    fn about_keyless(&mut self, file: &str, header: &Header, survey: &Survey) {
+    fn about_keyless(&mut self, source: &Source, header: &Header, survey: &Survey) {
+        let file = source.name();
         if survey.odd_rows.blank > 0 {
             let note =
                 format!("{file}: rows of empty cells are no records; it has {}", survey.odd_rows.blank);
@@ -237,8 +238,10 @@ impl Remarks {
             return;
         }
         let has_delimiter = |cell: &Sample| cell.text.contains([';', '\t', '|']);
-        if matches!(&survey.columns[..], [only] if only.text.as_ref().is_some_and(has_delimiter)) {
-            self.note("header", "", Message::new(format!("{file} has one column; ")) + header.if_title());
+        if matches!(&survey.columns[..], [only] if only.text.as_ref().is_some_and(has_delimiter))
+            && let Some(advice) = header.if_title(source)
+        {
+            self.note("header", "", Message::new(format!("{file} has one column; ")) + advice);
         }
     }
 }

@@ -13,7 +13,19 @@ use super::spelling::{is_dressed_number, is_null_word};
 use crate::ingest::headings::is_value;
 
 /// The first or last words in the labels of sums.
-const SUMS: [&str; 7] = ["total", "totals", "subtotal", "grand total", "sum", "summe", "gesamt"];
+const SUMS: [&str; 11] = [
+    "total",
+    "totals",
+    "subtotal",
+    "grand total",
+    "sum",
+    "summe",
+    "gesamt",
+    "gesamtergebnis",
+    "totaal",
+    "totale",
+    "合計",
+];
 
 /// The first words of footnotes.
 const FOOTNOTES: [&str; 10] = [
@@ -49,11 +61,11 @@ pub(super) enum RowKind {
 pub(super) struct RowFacts<'r> {
     pub(super) row: &'r Row<'r>,
     cells: Vec<&'r str>,
-    /// The first cell that is not empty.
+    /// The first cell that is not empty, or else the cell of the key that labels the row as a sum.
     pub(super) label: &'r str,
-    /// Its position, and whether it has digits, letters and lower-case letters.
+    /// The position of the first value, and whether it has digits, letters and lower-case letters.
     shape: (usize, [bool; 3]),
-    /// Whether the label is the only value.
+    /// Whether the row has only one value.
     pub(super) is_alone: bool,
     /// Whether a record above it has a label of the same shape.
     is_familiar: bool,
@@ -69,23 +81,31 @@ impl<'r> RowFacts<'r> {
             at,
             [char::is_numeric, char::is_alphabetic, char::is_lowercase].map(|kind| label.contains(kind)),
         );
+        let in_key = header.later_key_positions.iter().filter_map(|at| cells.get(*at).copied());
+        let sum =
+            std::iter::once(label).chain(in_key).find(|cell| row.mark == Some(Mark::Sum) && is_sum(cell));
+        let label = sum.unwrap_or(label);
         Self { row, cells, label, shape, is_alone, is_familiar: false, kind: RowKind::Record }
     }
 
     /// Whether the label of a sum could also be a name, such as `Total Recall` or `Dim Sum`.
     pub(super) fn may_be_name(&self) -> bool {
-        let is_described = |rest: &str| rest.starts_with(|it: char| it.is_lowercase() || "(:".contains(it));
+        let is_described = |rest: &str| rest.starts_with(|it: char| it.is_lowercase() || "(:,".contains(it));
         let is_clear = |word: &&str| {
-            after(self.label, word)
-                .is_some_and(|rest| rest.is_empty() || is_described(rest) || *word == "subtotal")
+            self.is_labelled(word)
+                || after(self.label, word).is_some_and(|rest| is_described(rest) || *word == "subtotal")
         };
         !self.label.ends_with(':') && (self.cells.len() == 1 || !SUMS.iter().any(is_clear))
     }
 
+    /// Whether the label is just this word, apart from letter case, spaces and punctuation.
+    fn is_labelled(&self, word: &str) -> bool {
+        self.label.replace(is_boundary, "").eq_ignore_ascii_case(&word.replace(' ', ""))
+    }
+
     /// Whether the row cannot be a record that lacks cells or has too many.
     pub(super) fn is_clearly_no_record(&self) -> bool {
-        let is_bare =
-            SUMS.iter().any(|word| after(self.label, word).is_some_and(|rest| matches!(rest, "" | ":")));
+        let is_bare = SUMS.iter().any(|word| self.is_labelled(word));
         matches!(self.kind, RowKind::Footnote | RowKind::Comment)
             || self.kind == RowKind::Sum && (is_bare || self.is_alone || !self.is_familiar)
     }
@@ -248,20 +268,29 @@ fn is_footnote(text: &str, has_columns: bool) -> bool {
         || has_columns && is_sentence
 }
 
-/// Whether the first or the last word of a label is that of a sum, in any letter case and with or without a colon.
+/// Whether the first or the last word of a label is that of a sum, in any letter case and with any punctuation.
 #[inline]
 pub(super) fn is_sum(label: &str) -> bool {
-    let bytes = label.strip_suffix(':').unwrap_or(label).as_bytes();
+    let label = label.trim_matches(is_boundary);
+    let bytes = label.as_bytes();
     let ends_with = |word: &str| {
-        let space = bytes.len().checked_sub(word.len() + 1);
-        space.is_some_and(|at| bytes[at] == b' ' && bytes[at + 1..].eq_ignore_ascii_case(word.as_bytes()))
+        let start = bytes.len().checked_sub(word.len());
+        start.is_some_and(|at| {
+            bytes[at..].eq_ignore_ascii_case(word.as_bytes()) && label[..at].ends_with(is_boundary)
+        })
     };
     // Most labels are numbers or codes, which end here.
-    let has_letter = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphabetic);
+    let has_letter = |byte: Option<&u8>| byte.is_some_and(|it| it.is_ascii_alphabetic() || !it.is_ascii());
     has_letter(bytes.first())
         && has_letter(bytes.get(2))
         && SUMS.iter().any(|word| after(label, word).is_some())
         || has_letter(bytes.last()) && SUMS.into_iter().any(ends_with)
+}
+
+/// Whether a character separates words. An identifier such as `requests_total` is one word.
+#[inline]
+fn is_boundary(character: char) -> bool {
+    !character.is_alphanumeric() && character != '_'
 }
 
 /// Returns the rest of a text that begins with this word.
@@ -269,7 +298,7 @@ pub(super) fn is_sum(label: &str) -> bool {
 fn after<'t>(text: &'t str, word: &str) -> Option<&'t str> {
     text.as_bytes().get(..word.len()).filter(|start| start.eq_ignore_ascii_case(word.as_bytes()))?;
     let rest = &text[word.len()..];
-    (rest.is_empty() || rest.starts_with([' ', ':', '('])).then(|| rest.trim_start())
+    (rest.is_empty() || rest.starts_with(is_boundary)).then(|| rest.trim_start())
 }
 
 #[cfg(test)]
