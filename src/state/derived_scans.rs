@@ -6,7 +6,7 @@ use super::derived::{Binding, FromRow, named};
 use super::scan::FieldColumns;
 use super::{Row, State};
 use crate::error::Result;
-use crate::format::sections::packed::Wanted;
+use crate::format::sections::packed::{UnpackedRow, Wanted};
 use crate::record::private::Mapped;
 use crate::record::{FieldCondition, FieldFilter};
 use crate::wire::StructReader;
@@ -22,13 +22,15 @@ impl State {
         let binding = self.binding::<T>()?;
         self.report_if_borrowing::<T>();
         let table = &self.tables[binding.table];
-        Ok(match T::FROM_WORDS.is_some() && table.has_packed_rows() {
-            true => Either::Left(
-                table.scan_rows().filter_map(move |row| read_if(binding, row, &Wanted::NONE, |_| Ok(true))),
-            ),
-            false => {
-                Either::Right(table.rows().map(move |row| named(T::from_stored_row(&binding.plan, row))))
+        Ok(match T::FROM_WORDS.filter(|_| table.has_packed_rows()) {
+            Some(from_words) => {
+                let mut buffer = UnpackedRow::default();
+                Either::Left(table.scan_rows().map(move |row| {
+                    let record = row.read_in_order(&binding.wanted, &mut buffer).undamaged();
+                    named(record.map_err(Into::into).and_then(|record| from_words(&binding.plan, record)))
+                }))
             }
+            None => Either::Right(table.rows().map(move |row| named(T::from_stored_row(&binding.plan, row)))),
         })
     }
 

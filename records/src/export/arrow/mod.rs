@@ -63,11 +63,17 @@ impl Exporter<'_> {
         let fields: Vec<_> =
             positions.iter().map(|at| &self.schema.structure(self.structure).fields[*at]).collect();
         let layout = Layout { schema: self.schema, printer: &self.printer, receiver };
-        let unpacked = rows.iter().any(Row::lacks_plain_form).then(|| messages_of(rows)).transpose()?;
+        // Packed records are copied, one after the other, so that their plain rows are not needed.
+        let (mut words, mut messages) = (Vec::new(), Vec::new());
         let mut column = Column::of_struct(layout, &fields, &[self.structure]);
-        if let Some(messages) = &unpacked {
+        if rows.iter().any(Row::lacks_plain_form) {
+            for row in rows {
+                let start = words.len();
+                row.with_record(|record| gather(record.undamaged()?, &mut words))?;
+                messages.push(start..words.len());
+            }
             for messages in messages.chunks(CACHED_RECORDS) {
-                let records = messages.iter().map(|message| StructReader::root(message).map(Some));
+                let records = messages.iter().map(|at| StructReader::root(&words[at.clone()]).map(Some));
                 column.push_structs(&records.collect::<Result<Vec<_>, _>>()?)?;
             }
         } else {
@@ -77,17 +83,6 @@ impl Exporter<'_> {
         }
         Ok(StructArray::from(column.finish()?).into())
     }
-}
-
-/// Copies records without reading their plain rows.
-fn messages_of(rows: &[Row<'_>]) -> Result<Vec<Vec<u64>>> {
-    let mut message = Vec::new();
-    let copy = |row: &Row<'_>| {
-        message.clear();
-        row.with_record(|record| gather(record.undamaged()?, &mut message))?;
-        Ok(message.clone())
-    };
-    rows.iter().map(copy).collect()
 }
 
 fn unfit(problem: impl ToString) -> Error {
