@@ -146,7 +146,7 @@ impl Site {
         let tail = self.tail().await;
         let signed = self.get(tail.name()).await;
         self.strip().await;
-        publish(producer(&self.keyless()), "forged").await.unwrap();
+        Box::pin(publish(producer(&self.keyless()), "forged")).await.unwrap();
         self.put(tail.name(), signed).await;
     }
 
