@@ -78,7 +78,8 @@ impl<'s> Declared<'s> {
         };
         if let Some(warning) = warning {
             let category = py.import("hollowcast")?.getattr("NoteWarning")?;
-            py.import("warnings")?.call_method1("warn", (warning, category, 2))?;
+            // The program is the caller of the method of `Index` that has called `_search`.
+            py.import("warnings")?.call_method1("warn", (warning, category, 3))?;
         }
         let directed = |rows: &mut dyn DoubleEndedIterator<Item = Row<'s>>| -> Vec<Row<'s>> {
             if *is_reverse { rows.rev().take(limit).collect() } else { rows.take(limit).collect() }
