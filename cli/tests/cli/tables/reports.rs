@@ -183,16 +183,6 @@ mod busy {
     }
 
     #[test]
-    fn the_note_on_separators_says_how_to_retype_the_published_field() {
-        let content = "id,price\nA,\"1.200,50\"\n";
-        let (sandbox, result) = first("1.csv", content, &[]);
-        result.fails(0, &["--decimal-comma", "--drop-type Tea", "--column price=Float64"]);
-        let options = ["--decimal-comma", "--drop-type=Tea", "--column=price=Float64"];
-        publish(&sandbox, "1.csv", content, &options).succeeds();
-        assert_eq!(records(&sandbox), "{'id':'A','price':1200.5}");
-    }
-
-    #[test]
     fn records_of_another_sort_are_no_footer() {
         for count in [3, 300] {
             let rows = |prefix: &str| {

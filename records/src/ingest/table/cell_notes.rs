@@ -130,19 +130,6 @@ impl Cells<'_> {
         }
     }
 
-    /// Completes a note that advises separators for a new column of texts, because they do not affect a published Text field.
-    pub(super) fn with_retyping(&self, note: Message) -> Message {
-        let is_text =
-            self.column.kind.is_none() && (self.seen.shape.text.seen() || self.header.has_semicolons());
-        if !is_text || !note.advice().any(|it| matches!(it, Advice::DecimalComma | Advice::Thousands)) {
-            return note;
-        }
-        note + "; once the column is published as Text, also "
-            + Advice::DropType(self.source.table().types.own.clone())
-            + " and "
-            + self.typed(self.type_of_numbers())
-    }
-
     /// Warns of cells that a column of floats changes if they are codes.
     fn note_on_codes(&self) -> Option<Message> {
         let Self { column: Column { name, .. }, seen, .. } = self;

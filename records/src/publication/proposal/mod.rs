@@ -274,10 +274,8 @@ impl Attempt {
         }
         for note in notes {
             match note.advice().collect::<Vec<_>>()[..] {
-                // Advice after a word for null would be an alternative to it, unless it retypes a published field.
-                [.., Advice::NullWord(_)] | [.., Advice::NullWord(_), Advice::DropType(_), _] => {
-                    self.follow_nulls(note);
-                }
+                // Advice after a word for null would be an alternative to it.
+                [.., Advice::NullWord(_)] => self.follow_nulls(note),
                 [advice @ Advice::ColumnType { column, to }]
                     if to == "map" && !self.key().iter().any(|it| it.starts_with(column)) =>
                 {
