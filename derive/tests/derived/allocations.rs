@@ -85,5 +85,5 @@ async fn a_field_that_the_struct_lacks_is_not_unpacked() {
     assert_eq!(allocations("M-1", "Part 1"), allocations("M-2", "Part 2"));
     let before = ALLOCATIONS.get();
     assert_eq!(state.all::<Item>().unwrap().flatten().count(), 50);
-    assert_eq!(ALLOCATIONS.get() - before, 50);
+    assert_eq!(ALLOCATIONS.get() - before, 50 + 1, "the titles, and a buffer that never has to grow");
 }

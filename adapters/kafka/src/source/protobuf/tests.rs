@@ -173,7 +173,7 @@ fn damaged_descriptor_sets_are_refused() {
         "does not have the fields",
     );
     assert_refused(decode_protobuf(&[], "M", &[], 100), "it has no files");
-    load(&[message("M", &[]), message("M", &[])]).unwrap();
+    decode_protobuf(&set("", &[message("M", &[])]).repeat(2), "M", &[], 100).unwrap();
     assert_refused(load(&[message("M", &[]), message("M", &[a])]), "two different definitions of M");
 }
 
