@@ -19,8 +19,8 @@ pub const VERIFIER_VERSION: u32 = 1;
 
 /// The seal of a section, stored as five lines of text.
 ///
-/// The file and the boot are only written for releases up to 0.2.3, which may share the directory. They skip the hash of
-/// a file as long as both are unchanged.
+/// The file and the boot are only written for releases up to 0.2.3, which may share the directory. They skip the hash
+/// of a file as long as both are unchanged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Seal {
     /// The verified section.

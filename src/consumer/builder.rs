@@ -436,7 +436,8 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Sets a fixed limit for the first refresh if the state directory has a state to serve already (keeps semantics 24).
+    /// Sets a fixed limit for the first refresh if the state directory has a state to serve already
+    /// (keeps semantics 24).
     /// Afterwards the consumer serves that state, and the refresh continues in the background.
     ///
     /// By default, the start waits 1 s for the log. If the log names another version, the start waits for up to 30 s

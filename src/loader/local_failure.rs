@@ -26,7 +26,8 @@ pub(super) struct Suspects<'a> {
 }
 
 impl Suspects<'_> {
-    /// Refuses the `blamed` blobs and returns their `error`, unless a file of this host is damaged (keeps semantics 24).
+    /// Refuses the `blamed` blobs and returns their `error`, unless a file of this host is damaged
+    /// (keeps semantics 24).
     pub(super) fn blame(&self, blamed: &[Blob], error: LoadError, refused_blobs: &RefusedBlobs) -> Error {
         let of_start = self.start.map_or(Ok(()), |state| state.recheck(self.segments));
         let sections = self.blobs.iter().flat_map(|blob| blob.fetched.sections.values());

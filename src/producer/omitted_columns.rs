@@ -133,7 +133,8 @@ impl Validator for OmittedColumns {
 
 /// Returns where the schema `next` can hold an omitted column, and whether each place is a new field.
 ///
-/// Each language has its own spelling, so `UnitCost` counts as `unit_cost`, unless the dataset has such a field already.
+/// Each language has its own spelling, so `UnitCost` counts as `unit_cost`, unless the dataset has such a field
+/// already.
 fn paths_of((published, next): (&Schema, &Schema), type_name: &str, column: &str) -> Vec<(ColumnPath, bool)> {
     let find = |schema| ColumnPath::find(schema, type_name, column, |a, b| Spelling::Similar.matches(a, b));
     let known = find(published);

@@ -5,7 +5,8 @@ use std::sync::{Arc, Weak};
 use super::State;
 use crate::schema::FieldsByType;
 
-/// The way from a record to a member of a class. Each step has the names that its member reads, the preferred name first.
+/// The way from a record to a member of a class. Each step has the names that its member reads, the preferred name
+/// first.
 pub(crate) type MemberPath = Vec<Vec<String>>;
 
 /// Learns of the fields that a program names.

@@ -77,7 +77,8 @@ impl TypeInput {
     }
 }
 
-/// Returns the types with a usual pattern that read a text. Those that begin with the month come first, then the day, then the year.
+/// Returns the types with a usual pattern that read a text. Those that begin with the month come first, then the day,
+/// then the year.
 pub(super) fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
     let usual = ApparentType::of([text.to_owned()]).map(|it| it.name().to_owned()).unwrap_or_default();
     let swapped = usual.replace("(%m/%d", "(%d/%m").replace("(%m-%d", "(%d-%m");
@@ -94,7 +95,8 @@ pub(super) fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
     types.into_iter().filter_map(reading).collect()
 }
 
-/// Continues a condition with these [`usual_patterns`]. Of several, each gets its own condition, so that none is recommended.
+/// Continues a condition with these [`usual_patterns`]. Of several, each gets its own condition, so that none is
+/// recommended.
 pub(super) fn pattern_advice(column: &str, patterns: Vec<(String, DatePattern)>) -> Option<Message> {
     let is_ambiguous = patterns.len() > 1;
     let readings = patterns.into_iter().enumerate().map(|(at, (to, _))| {

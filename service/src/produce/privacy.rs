@@ -74,7 +74,8 @@ impl Privacy {
         format!("{file}{line}: {kind}; {WITHHELD}")
     }
 
-    /// Returns the text to store for a failure of the source or the store. Only the messages of a command can quote records.
+    /// Returns the text to store for a failure of the source or the store. Only the messages of a command can quote
+    /// records.
     pub(super) fn failure(&self, error: &Error) -> String {
         match error.downcast_ref() {
             Some(CommandError::Failed { status, .. }) if self.has_omissions => {

@@ -1,4 +1,5 @@
-//! Sections are hashed whenever they are opened, and those without a seal are verified again. Keeps semantics 19 and 24.
+//! Sections are hashed whenever they are opened, and those without a seal are verified again.
+//! Keeps semantics 19 and 24.
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::{FileExt, PermissionsExt};

@@ -39,7 +39,8 @@ const LONGEST_RETRY: Duration = Duration::from_secs(30);
 
 impl ConsumerBuilder {
     /// Starts the consumer, and returns as soon as there is a state to read: the target version, or the state that the host served last if the store does not
-    /// answer soon, or if the download fails, stalls or takes [too long](ConsumerBuilder::first_refresh) (keeps semantics 23, 24).
+    /// answer soon, or if the download fails, stalls or takes [too long](ConsumerBuilder::first_refresh)
+    /// (keeps semantics 23, 24).
     ///
     /// # Errors
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does

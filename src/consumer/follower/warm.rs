@@ -106,9 +106,11 @@ impl Follower {
         }
     }
 
-    /// Records the current state before a start compacts it, and evicts the files of the state that was recorded so before.
+    /// Records the current state before a start compacts it, and evicts the files of the state that was recorded so
+    /// before.
     ///
-    /// The files that a compaction replaces are still mapped when a short job exits, so only a later job can evict them.
+    /// The files that a compaction replaces are still mapped when a short job exits, so only a later job can evict
+    /// them.
     pub(in crate::consumer) async fn record_as_replaced(&self) {
         let Some((loaded, directory)) = self.own().zip(self.loader.segments().state_directory().cloned())
         else {

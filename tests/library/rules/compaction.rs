@@ -148,7 +148,8 @@ async fn a_panicking_compaction_is_retried_later_semantics_17_24() {
     assert_eq!((sections(&consumer.read()), cities(&consumer.read())), (0, cities(producer.state())));
 }
 
-/// A clock that panics on the thread of compactions when a test says so. The state directory reads it for each new file.
+/// A clock that panics on the thread of compactions when a test says so. The state directory reads it for each new
+/// file.
 struct PanickingClock {
     clock: Arc<dyn Clock>,
     panics: AtomicBool,

@@ -52,7 +52,8 @@ fn reports() -> impl Strategy<Value = Report> {
         })
 }
 
-/// Follows each proposed command, or else names the key and follows the advice to skip lines. Returns the dataset and the last result.
+/// Follows each proposed command, or else names the key and follows the advice to skip lines. Returns the dataset and
+/// the last result.
 fn follow(content: &str, given: &[&str]) -> (Sandbox, RunResult) {
     let mut options: Vec<_> = given.iter().map(|&option| option.to_owned()).collect();
     for _ in 0..5 {

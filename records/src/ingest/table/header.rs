@@ -410,7 +410,8 @@ impl Header {
         Ok(())
     }
 
-    /// Returns the advice for a header with fewer names than the rows have cells. A row that names a known column is no title.
+    /// Returns the advice for a header with fewer names than the rows have cells. A row that names a known column is no
+    /// title.
     pub(super) fn if_title(&self, source: &Source) -> Option<Message> {
         if self.has_given_names {
             return Some(Message::from(Advice::Names) + ", one name for each cell");

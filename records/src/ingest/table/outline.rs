@@ -1,7 +1,7 @@
 //! Collects the rows of a table that are worth classifying: its first and last rows, and a few that stand out.
 //!
-//! The first pass makes an outline of each chunk and merges them. Lines that the options skip, or that cannot be parsed,
-//! are added afterwards, so that a file has the same outline whatever is skipped.
+//! The first pass makes an outline of each chunk and merges them. Lines that the options skip, or that cannot be
+//! parsed, are added afterwards, so that a file has the same outline whatever is skipped.
 
 use std::borrow::Cow;
 use std::ops::ControlFlow;

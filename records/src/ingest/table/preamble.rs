@@ -63,7 +63,8 @@ pub(super) fn comment_prefix(line: &str) -> Option<&'static str> {
     prefix.filter(|_| !is_error()).map(str::trim_end)
 }
 
-/// Returns the prefix of the comments with which a text begins, and the first row below them, which is empty if there is none.
+/// Returns the prefix of the comments with which a text begins, and the first row below them, which is empty if there
+/// is none.
 pub(super) fn comments_above<'t>(
     text: &'t str,
     has_key: impl Fn(&'t str) -> bool,

@@ -71,7 +71,8 @@ impl Followed {
         Some(Wanted { manifest: lineage.find(&entry, version)?, entry })
     }
 
-    /// Remembers the manifest of the served version, so that its state can be found without the store when it is replaced.
+    /// Remembers the manifest of the served version, so that its state can be found without the store when it is
+    /// replaced.
     pub(super) fn note_served(&self, version: u64) {
         self.known(version);
     }

@@ -118,7 +118,8 @@ impl Protobuf {
         &self.types[self.topics[topic].value.index].name
     }
 
-    /// Returns the tags for the versions after `continued`. Fails if a number has changed its meaning since that version.
+    /// Returns the tags for the versions after `continued`. Fails if a number has changed its meaning since that
+    /// version.
     pub(super) fn tags_after(&self, continued: Option<&State>, setup: &Setup) -> Result<Tags> {
         let mut earlier = continued.map(|state| Numbers::of(state.tags())).unwrap_or_default();
         let mut numbers = Numbers::default();
