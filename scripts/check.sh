@@ -272,6 +272,9 @@ cargo_test() {
 go_modules_pass_their_linter() {
     local linter module result=0
     linter=$(realpath "$tools/golangci-lint/golangci-lint")
+    # The default cache is shared by all checkouts. Its findings name the files of the checkout that was linted first,
+    # and once that checkout is deleted, the linter cannot see their `nolint` comments.
+    local -x GOLANGCI_LINT_CACHE=$tools/golangci-cache
     for module in $(git ls-files '*go.mod'); do
         (cd "$(dirname "$module")" && GOGC=400 "$linter" run) || { echo "the findings above are in $module" && result=1; }
     done
