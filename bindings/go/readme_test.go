@@ -19,8 +19,8 @@ func TestTheReadmeEndsWithAMistypedPath(t *testing.T) {
 	contains(t, runReadme(t, mistype.Replace(codeIn(t, "README.md", "go")[0])), "deadline exceeded")
 }
 
-func TestTheProducerInTheReadme(t *testing.T) {
-	blocks := codeIn(t, "README.md", "go")
+func TestTheProducerInTheReference(t *testing.T) {
+	blocks := codeIn(t, "../../docs/reference/go.md", "go")
 	at := slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "producer.Publish(") })
 	contains(t, runReadme(t, blocks[at]), "\nversion 1\nversion 2\nrefused by minimum count\n")
 }

@@ -1,4 +1,4 @@
-//! A new project outside the repository, made of the files in `docs/rust.md`, built and run without `capnp`.
+//! A new project outside the repository, made of the files in `docs/reference/rust.md`, built and run without `capnp`.
 
 use std::env;
 use std::fs;
@@ -94,7 +94,7 @@ impl Drop for Project {
 
 /// The names and texts of the files on the page: blocks that begin with the name in a comment.
 fn page_files() -> Vec<(String, String)> {
-    let page = include_str!("../../docs/rust.md");
+    let page = include_str!("../../docs/reference/rust.md");
     let blocks =
         page.split("```").skip(1).step_by(2).filter_map(|block| block.split_once('\n')?.1.split_once('\n'));
     let files = blocks.filter_map(|(first, text)| {

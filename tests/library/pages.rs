@@ -13,7 +13,7 @@ fn the_program_on_the_page_for_rust_is_tested() {
     let crate_docs: Vec<&str> = crate_docs.map(|line| line.strip_prefix(' ').unwrap_or(line)).collect();
     let shown = |line: &&str| !line.starts_with("# ");
     let compiled: Vec<&str> = block(&crate_docs, "```standalone_crate").into_iter().filter(shown).collect();
-    let page: Vec<&str> = include_str!("../../docs/rust.md")
+    let page: Vec<&str> = include_str!("../../docs/reference/rust.md")
         .lines()
         .skip_while(|line| *line != "## With generated code")
         .collect();

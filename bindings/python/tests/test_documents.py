@@ -13,7 +13,7 @@ import pytest
 
 def test_the_readme_shows_real_results(repository):
     Path("cli").symlink_to(repository / "cli")
-    run_examples(repository / "bindings/python/README.md")
+    run_examples(repository / "bindings/python/README.md", repository / "docs/reference/python.md")
 
 
 def test_the_recipes_show_real_results(repository):
@@ -33,9 +33,9 @@ def test_the_tutorial_shows_real_results(repository):
     run_examples(page)
 
 
-def run_examples(page):
-    blocks = re.findall("```pycon\n(.*?)```", page.read_text(), re.DOTALL)
-    examples = doctest.DocTestParser().get_doctest("\n".join(blocks), {}, page.name, None, 0)
+def run_examples(*pages):
+    blocks = re.findall("```pycon\n(.*?)```", "".join(page.read_text() for page in pages), re.DOTALL)
+    examples = doctest.DocTestParser().get_doctest("\n".join(blocks), {}, pages[0].name, None, 0)
     failed, attempted = doctest.DocTestRunner(optionflags=doctest.ELLIPSIS).run(examples)
     assert failed == 0 < attempted
 

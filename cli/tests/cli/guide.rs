@@ -142,7 +142,7 @@ fn matches(expected: &[String], actual: &[String]) -> bool {
 #[test]
 fn the_code_for_serde_is_in_the_example() {
     let example: Vec<&str> = include_str!("../../../examples/airports.rs").lines().map(str::trim).collect();
-    let page = page("docs/rust.md");
+    let page = page("docs/reference/rust.md");
     let blocks = blocks(page.split_once("## With serde").unwrap().1);
     assert!(!blocks.is_empty());
     for block in blocks {

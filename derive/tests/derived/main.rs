@@ -158,7 +158,9 @@ fn the_pages_show_the_tested_code() {
     assert!(page.contains(service) && service.lines().count() <= 60);
     let words = |text: &str| text.split_whitespace().collect::<String>();
     let tested = words(&[service, include_str!("lookups.rs"), include_str!("evolution.rs")].concat());
-    for page in [page.split_once("## With generated code").unwrap().0, include_str!("../../../README.md")] {
+    let reference = include_str!("../../../docs/reference/rust.md");
+    let reference = reference.split_once("## With generated code").unwrap().0;
+    for page in [page, reference, include_str!("../../../README.md")] {
         for block in page.split("```rust\n").skip(1) {
             for part in block.split_once("```").unwrap().0.split("\n\n") {
                 assert!(tested.contains(&words(part)), "{part}");

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Runs the program of the README outside the repository, against the packaged jars. */
+/** Runs the programs of the README and the reference outside the repository, against the packaged jars. */
 class ReadmeIT extends Fixture {
     @Test
     void theProgramIsInThePath() throws Exception {
@@ -29,8 +29,7 @@ class ReadmeIT extends Fixture {
 
     @Test
     void theProducerWorksWithoutATemporaryFolder() throws Exception {
-        String program = codeIn("README.md", "java").stream().filter(code -> code.contains("class Catalogue")).findAny()
-                .orElseThrow();
+        String program = programInTheReference("Catalogue");
         contains("\nversion 2\nrefused by minimum count\n",
                 outputOf(program, "TMPDIR=absent java -Djava.io.tmpdir=absent -cp \"$JARS.jar\" Shop.java 2>errors"));
     }
@@ -38,13 +37,18 @@ class ReadmeIT extends Fixture {
     @Test
     void fieldsAreReadByName() throws Exception {
         contains("\nTeapot costs 19.5\n",
-                outputOf(codeIn("README.md", "java").get(1), "java -cp \"$JARS.jar\" Shop.java"));
+                outputOf(programInTheReference("Prices"), "java -cp \"$JARS.jar\" Shop.java"));
     }
 
     @Test
     void aScanIsFiltered() throws Exception {
         contains("\nKettle costs 35.0\n1 teapot\n",
-                outputOf(codeIn("README.md", "java").get(2), "java -cp \"$JARS.jar\" Shop.java"));
+                outputOf(programInTheReference("Expensive"), "java -cp \"$JARS.jar\" Shop.java"));
+    }
+
+    private static String programInTheReference(String name) throws Exception {
+        return codeIn("../../docs/reference/java.md", "java").stream().filter(code -> code.contains("class " + name))
+                .findAny().orElseThrow();
     }
 
     private static List<String> codeIn(String page, String language) throws Exception {
