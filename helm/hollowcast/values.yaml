@@ -244,7 +244,7 @@ kv:
     enabled: true
     # An issuer of cert-manager with a private authority, such as { name: kv-authority, kind: Issuer }.
     issuer: {}
-  # Or an existing Secret with ca.crt, tls.crt and tls.key. docs/kubernetes.md lists the names that the certificate needs.
+  # Or an existing Secret with ca.crt, tls.crt and tls.key. docs/reference/helm.md lists the DNS names that it needs.
   tlsSecret: ""
 
   # The rights of certificates, as in docs/kv-security.md. The chart adds those of the nodes and the feed.
