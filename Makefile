@@ -263,7 +263,8 @@ bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapsh
 
 rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; PARTS="files releases" chooses parts, OPTIONS=--help lists them and the options
 	scripts/servers.sh hollow sparkey duckdb releases $(if $(filter addresses,$(or $(PARTS),addresses)),geoip maxmind) \
-		$(if $(filter starts everyday,$(or $(PARTS),starts)),cities) $(if $(filter network,$(or $(PARTS),network)),versitygw) $(if $(filter service,$(or $(PARTS),service)),redis)
+		$(if $(filter starts everyday cycle,$(or $(PARTS),starts)),cities) $(if $(filter network cycle,$(or $(PARTS),network)),versitygw) \
+		$(if $(filter service,$(or $(PARTS),service)),redis) $(if $(filter stream,$(or $(PARTS),stream)),kafka)
 	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli -p hollowcast-node -p hollowcast-python \
 		--no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services
 	$(TARGET_DIR)/release/hollowcast-rivals --program $(TARGET_DIR)/release/hollowcast --addon $(TARGET_DIR)/release/libhollowcast_node.$(LIBRARY_SUFFIX) \
@@ -273,6 +274,7 @@ rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; 
 		--releases cli/airports=icao --releases $(SERVERS)/releases/emojibase=hexcode --releases $(SERVERS)/releases/browsers=id \
 		--starts $(SERVERS)/cities/cities.json=geonameid=name --starts cli/airports/01.csv.zst=icao=name \
 		--starts $(SERVERS)/releases/emojibase/release-1.json=hexcode=label --starts $(SERVERS)/releases/browsers/browsers-1.json=id \
+		--cycle $(SERVERS)/cities/cities.json=geonameid=name --stream $(SERVERS)/releases/browsers/browsers-1.json=id=source_file \
 		--page docs/performance.md --page benches/README.md $(PARTS) $(OPTIONS)
 
 kv-programs:

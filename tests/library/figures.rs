@@ -13,7 +13,7 @@ fn measured_row(text: &str) -> Vec<&'static str> {
 
 /// Returns a figure from the table of the movies.
 fn movies_figure(anchor: &str, program: &str) -> &'static str {
-    let column = measured_row(" with sorted index |").iter().position(|name| *name == program).unwrap();
+    let column = measured_row(" rkyv |").iter().position(|name| *name == program).unwrap();
     first_number(measured_row(&format!("<a id=\"{anchor}\">"))[column])
 }
 
@@ -38,8 +38,8 @@ fn the_figures_in_the_readme_are_those_that_were_measured() {
         }
         let measured = ["Hollowcast", "Netflix Hollow", "SQLite"].map(|name| movies_figure(anchor, name));
         assert_eq!([row[1], row[2], row[3]].map(first_number), measured);
-        if let Some((_, packed)) = row[1].split_once(", or ") {
-            assert_eq!(first_number(packed), movies_figure(anchor, "packed"));
+        if let Some((_, plain)) = row[1].split_once(", or ") {
+            assert_eq!(first_number(plain), movies_figure(anchor, "plain rows"));
         }
     }
 }
@@ -53,8 +53,13 @@ fn the_summary_has_the_ratios_that_were_measured() {
             assert_eq!(row[2], measured_row(&format!("| {work} | {rival} |"))[4], "{work}");
             continue;
         }
-        let figure = |program| movies_figure(anchor, program).parse::<f64>().unwrap();
-        let ratio = figure("packed") / figure(row[1]);
+        let figures = match anchor {
+            // The average start, and SQLite's.
+            "snapshot-cycle" => [3, 1].map(|at| first_number(measured_row("| movies, from a folder ")[at])),
+            _ => ["Hollowcast", row[1]].map(|program| movies_figure(anchor, program)),
+        };
+        let [own, rival] = figures.map(|figure| figure.parse::<f64>().unwrap());
+        let ratio = own / rival;
         let expected = if ratio > 1.0 { format!("**{ratio:.1}**") } else { format!("{ratio:.2}") };
         assert_eq!(row[2], expected, "{work}");
     }

@@ -1,6 +1,6 @@
 """Usage: prepare.py PROGRAM AIRPORTS.csv CITIES.json BROWSERS.json FOLDER
 
-Publishes three real datasets below FOLDER, plain and packed, as one snapshot and after 16 deltas.
+Publishes three real datasets below FOLDER, plain and packed.
 All get the same names for the fields key, name, group and number, so that one program reads them.
 A text named note is added as the last field, behind all lists.
 The airports have a further dataset in their folder wide, in which 29 invented numbers precede the real one.
@@ -18,9 +18,6 @@ from typing import Any
 Record = dict[str, Any]
 
 ASKED_KEYS = 1 << 17
-DELTAS = 16
-# All deltas together must change less than an eighth of the records, or a consumer would make a new base of them.
-CHANGED_SHARE = 0.005
 INVENTED_NUMBERS = 29
 FORMS = {"plain": "--packed=false", "packed": "--packed"}
 
@@ -89,25 +86,18 @@ def write_questions(folder: Path, records: list[Record]) -> None:
     (folder / "limit.txt").write_text(str(numbers[len(numbers) * 99 // 100]))
 
 
-def prepare(program: str, folder: Path, records: list[Record], deltas: int) -> None:
-    """Publishes a snapshot with some wrong numbers, and deltas that correct them."""
+def prepare(program: str, folder: Path, records: list[Record]) -> None:
+    """Publishes the records in both forms."""
     folder.mkdir(parents=True)
     write_questions(folder, records)
-    write_records(folder / "records.jsonl", records)
-    changed = random.Random(1).sample(records, int(len(records) * CHANGED_SHARE) * deltas)
-    wrong = {record["key"]: record | {"number": record["number"] + 1} for record in changed}
-    first = write_records(folder / "first.jsonl", (wrong.get(record["key"], record) for record in records))
+    file = write_records(folder / "records.jsonl", records)
     for form, option in FORMS.items():
         publish = [program, "publish", str(folder / form), "--state-dir", str(folder / "state-producer")]
-        subprocess.run([*publish, first, "--type=Item", "--key=key", option], check=True, stdout=subprocess.DEVNULL)
-        for delta in range(deltas):
-            changes = write_records(folder / "changes.jsonl", changed[delta::deltas])
-            subprocess.run([*publish, "--upsert", changes], check=True, stdout=subprocess.DEVNULL)
-    first.unlink()
+        subprocess.run([*publish, file, "--type=Item", "--key=key", option], check=True, stdout=subprocess.DEVNULL)
 
 
 def main() -> None:
-    """Prepares each dataset twice."""
+    """Prepares each dataset."""
     program, airports, cities, browsers, folder = sys.argv[1:]
     with Path(airports).open(encoding="utf-8", newline="") as rows:
         datasets = {
@@ -118,10 +108,9 @@ def main() -> None:
     for records in datasets.values():
         for record in records:
             record["note"] = f"about {record['key']}"
-    for suffix, deltas in (("", 0), ("-deltas", DELTAS)):
-        for name, records in datasets.items():
-            prepare(program, Path(folder, name + suffix), records, deltas)
-        prepare(program, Path(folder, "airports" + suffix, "wide"), widened(datasets["airports"]), deltas)
+    for name, records in datasets.items():
+        prepare(program, Path(folder, name), records)
+    prepare(program, Path(folder, "airports", "wide"), widened(datasets["airports"]))
 
 
 if __name__ == "__main__":

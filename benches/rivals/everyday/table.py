@@ -25,8 +25,8 @@ READS = {
     "where": "filter on a number",
     "text": "filter on a text",
 }
-HEADER = """| read | rival | packed, ns | rival, ns | packed ÷ rival | after 16 deltas | plain ÷ rival | after 16 deltas |
-|---|---|--:|--:|--:|--:|--:|--:|"""
+HEADER = """| read | rival | Hollowcast, ns | rival, ns | Hollowcast ÷ rival | plain rows ÷ rival |
+|---|---|--:|--:|--:|--:|"""
 
 # Stands for the rival of a read that has none, such as one by index beside LMDB.
 ABSENT = "–"
@@ -71,11 +71,9 @@ def cells(row: Row) -> list[str]:
     packed = [row[dataset, "packed"] for dataset in datasets]
     own_times = [f"{median(rounds.own):.0f}" for rounds in packed]
     if not packed[0].rival:
-        return [" / ".join(own_times), *5 * [ABSENT]]
+        return [" / ".join(own_times), *3 * [ABSENT]]
     figures = [own_times, [f"{median(rounds.rival):.0f}" for rounds in packed]]
-    for form in FORMS:
-        for suffix in ("", "-deltas"):
-            figures.append([ratio(row[dataset + suffix, form]) for dataset in datasets])
+    figures += ([ratio(row[dataset, form]) for dataset in datasets] for form in FORMS)
     return [" / ".join(cell) for cell in figures]
 
 

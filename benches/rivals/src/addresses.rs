@@ -12,7 +12,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use hollowcast::Dataset;
-use hollowcast::state::{IntervalDefinition, IntervalIndex};
+use hollowcast::state::{IntervalDefinition, IntervalIndex, RowBuffer};
 use hollowcast_measure::dataset::{CHANGED, consumer_builder};
 use hollowcast_measure::generator::Stream;
 use hollowcast_measure::report::{Samples, digits};
@@ -21,6 +21,7 @@ use tokio::runtime::Runtime;
 
 use crate::command_line::CommandLine;
 use crate::cost;
+use crate::form::Form;
 use crate::program::compressed_bytes;
 use crate::programs::{Process, Tools, java_with_reader};
 use crate::table::{header, line};
@@ -46,29 +47,38 @@ pub(crate) fn measure(tools: &Tools, lookups: u32, rounds: u32) -> Result<String
     cost::run(
         Command::new("go").args(["-C", &format!("{SOURCES}/go"), "build", "-buildvcs=false", "-o"]).arg(&go),
     )?;
-    let command_line = CommandLine::new(tools.program()?, folder);
+    let write = |families: &[Vec<Range>; 2]| -> Result<()> {
+        let ranges = families.iter().flatten();
+        let rows = ranges
+            .map(|range| format!("{},{},{}\n", address(range.first), address(range.last), range.country));
+        fs::write(&csv, format!("first,last,country\n{}", rows.collect::<String>()))?;
+        cost::run(Command::new(&go).arg("write").arg(&csv).arg(&file)).map(drop)
+    };
+    let publish = |form: Form| {
+        let command_line = CommandLine::new(tools.program()?, &folder.join(form.word()));
+        let options = [&["--column=first=ip", "--column=last=ip"], form.options()].concat();
+        let published = command_line.publish(&csv, "first", &options)?.context("nothing has changed")?;
+        anyhow::Ok((command_line.dataset, published))
+    };
+    let kilobytes = |own: Option<u64>| {
+        let sizes =
+            [own.context("the version lacks a blob")?, compressed_bytes(std::slice::from_ref(&file))?];
+        anyhow::Ok(sizes.map(|bytes| bytes as f64 / 1e3))
+    };
 
     let mut table = header(&["Hollowcast", "MaxMind", "ratio"]);
     let mut add = |label: &str, [own, rival]: [f64; 2]| {
         table += &line(label, [own, rival, own / rival].map(digits).into());
     };
-    for suffix in ["", ", after a change"] {
+    write(&families)?;
+    for form in Form::ALL {
+        let suffix = form.suffix();
         eprintln!("looking up addresses{suffix}");
-        let ranges = families.iter().flatten();
-        let rows = ranges
-            .map(|range| format!("{},{},{}\n", address(range.first), address(range.last), range.country));
-        fs::write(&csv, format!("first,last,country\n{}", rows.collect::<String>()))?;
-        let published = command_line.publish(
-            &csv,
-            "first",
-            &["--column=first=ip", "--column=last=ip", "--packed=false"],
-        )?;
-        let published = published.context("nothing has changed")?;
-        cost::run(Command::new(&go).arg("write").arg(&csv).arg(&file))?;
-
-        let mut others = start_others(tools, &go, &command_line.dataset, &file)?;
-        let (runtime, dataset) = (Runtime::new()?, Dataset::open(&command_line.dataset)?);
-        let builder = consumer_builder(&dataset, &folder.join("consumer"))
+        let (dataset, published) = publish(form)?;
+        let mut others = start_others(tools, &go, &dataset, &file)?;
+        let (runtime, directory) = (Runtime::new()?, dataset.with_file_name("consumer"));
+        let builder = consumer_builder(&Dataset::open(&dataset)?, &directory)
+            .packed(form.is_packed())
             .interval_index(IntervalDefinition::between("by_address", "Record", "first", "last"));
         let consumer = runtime.block_on(builder.start())?;
         let (state, rival) = (consumer.state(), maxminddb::Reader::open_readfile(&file)?);
@@ -85,17 +95,11 @@ pub(crate) fn measure(tools: &Tools, lookups: u32, rounds: u32) -> Result<String
                 add(&format!("{name}, {family}{suffix}, ns"), times.context(name)?);
             }
         }
-
-        let (label, bytes) = match published.delta {
-            Some(delta) => ("download of a change of 1 %", delta),
-            None => ("download of all ranges", published.snapshot.context("there is no snapshot")?),
-        };
-        add(
-            &format!("{label}, kB"),
-            [bytes, compressed_bytes(std::slice::from_ref(&file))?].map(|bytes| bytes as f64 / 1e3),
-        );
-        families.iter_mut().for_each(|ranges| change(ranges, &mut random));
+        add(&format!("download of all ranges{suffix}, kB"), kilobytes(published.snapshot)?);
     }
+    families.iter_mut().for_each(|ranges| change(ranges, &mut random));
+    write(&families)?;
+    add("download of a change of 1 %, kB", kilobytes(publish(Form::Packed)?.1.delta)?);
     let [v4, v6] = families.map(|ranges| ranges.len());
     Ok(format!(
         "{v4} ranges of IPv4 and {v6} of IPv6, medians of {rounds} rounds. {}.\n\n{table}",
@@ -140,7 +144,7 @@ fn change(ranges: &mut [Range], random: &mut Stream) {
 /// Starts the programs in Go and Java.
 fn start_others(tools: &Tools, go: &Path, dataset: &Path, file: &Path) -> Result<[Process; 2]> {
     let (folder, jar) =
-        (go.with_file_name("others"), tools.maxmind.as_ref().context("this part needs --maxmind")?);
+        (dataset.with_file_name("others"), tools.maxmind.as_ref().context("this part needs --maxmind")?);
     let source = Path::new(SOURCES).join("java/Addresses.java");
     let java = java_with_reader(&folder.join("classes"), &source, &[jar], "Addresses")?;
     let start =
@@ -156,11 +160,11 @@ fn take_turns(
     random: &mut Stream,
     mut ask: impl FnMut(&str, &[IpAddr]) -> Result<[u64; 2]>,
 ) -> Result<[f64; 2]> {
-    let mut draw = || -> (Vec<IpAddr>, Vec<&str>) {
+    let mut draw = || -> (Vec<IpAddr>, Vec<[u8; 2]>) {
         let one = |_| {
             let Range { first, last, country } = &ranges[random.below(ranges.len() as u64) as usize];
             let bits = u128::from(random.draw()) << 64 | u128::from(random.draw());
-            (address(first + bits % (last - first + 1)), country.as_str())
+            (address(first + bits % (last - first + 1)), [0, 1].map(|at| country.as_bytes()[at]))
         };
         (0..lookups).map(one).unzip()
     };
@@ -187,15 +191,18 @@ fn answer(
     index: &IntervalIndex,
     rival: &maxminddb::Reader<Vec<u8>>,
 ) -> [u64; 2] {
+    let (mut buffer, letters) = (RowBuffer::new(), |country: &str| country.as_bytes().try_into().ok());
     match reader {
-        "Hollowcast" => isolated(addresses, |address| index.get(address).ok()??.reader().text(2).ok()?),
-        _ => {
-            isolated(addresses, |address| rival.lookup(address).ok()?.decode_path(&path!["country"]).ok()?)
+        "Hollowcast" => {
+            isolated(addresses, |address| letters(buffer.read(index.get(address).ok()??).text(2).ok()??))
         }
+        _ => isolated(addresses, |address| {
+            letters(rival.lookup(address).ok()?.decode_path(&path!["country"]).ok()??)
+        }),
     }
 }
 
-fn isolated<'c>(addresses: &[IpAddr], country_of: impl Fn(IpAddr) -> Option<&'c str>) -> [u64; 2] {
+fn isolated(addresses: &[IpAddr], mut country_of: impl FnMut(IpAddr) -> Option<[u8; 2]>) -> [u64; 2] {
     let (begun, zero, mut sum) = (Instant::now(), black_box(0), 0);
     for at in 0..addresses.len() {
         sum = checksum(
@@ -207,7 +214,6 @@ fn isolated<'c>(addresses: &[IpAddr], country_of: impl Fn(IpAddr) -> Option<&'c 
 }
 
 /// Adds a country of two letters to a sum that depends on the order of the answers.
-fn checksum(sum: u32, country: &str) -> u32 {
-    let letters = country.as_bytes();
-    sum.wrapping_mul(31).wrapping_add(u16::from_be_bytes([letters[0], letters[1]]).into())
+fn checksum(sum: u32, letters: [u8; 2]) -> u32 {
+    sum.wrapping_mul(31).wrapping_add(u16::from_be_bytes(letters).into())
 }

@@ -5,7 +5,6 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use hollowcast_measure::generator::Movie;
 use tempfile::TempDir;
 
 use crate::figure::Figure;
@@ -33,20 +32,14 @@ impl Contest {
     }
 
     /// Returns the figures of each program, which publishes all records `beginnings` times and then changes them.
-    ///
-    /// With `shows_new_pages`, one more publication comes first, after the machine was idle.
     pub(crate) fn run(
         mut self,
         workload: &mut Workload,
         beginnings: u32,
         rounds: u32,
-        shows_new_pages: bool,
     ) -> Result<Vec<Column>> {
         let movies = workload.movies();
         let (mut measured, mut ignored) = (self.columns(Pages::Warm(movies.len())), self.columns(Pages::Any));
-        if shows_new_pages {
-            self.publish_on_new_pages(&movies, &mut measured)?;
-        }
         for beginning in 1..=beginnings {
             eprintln!("publishing all records, {beginning} of {beginnings}");
             let folder = self.folder.path().join(beginning.to_string());
@@ -71,19 +64,6 @@ impl Contest {
         Ok(measured)
     }
 
-    fn publish_on_new_pages(&mut self, movies: &[Movie], columns: &mut [Column]) -> Result<()> {
-        let turns = self.programs.iter_mut().zip(columns);
-        for (program, column) in turns.filter(|(program, _)| program.shows_new_pages()) {
-            eprintln!("publishing all records on new pages: {}", column.name);
-            let folder = self.folder.path().join("new").join(column.name);
-            fs::create_dir_all(&folder)?;
-            let mut own = Column { pages: Pages::New, ..Column::new(column.name) };
-            program.begin(&folder, movies, &mut own).context(column.name)?;
-            column.add(Figure::BuildNewPages, own.median(Figure::BuildCpu).expect("it has published"));
-        }
-        Ok(())
-    }
-
     /// Chooses the order of a round.
     fn rotate(&mut self, round: u32, rounds: u32) {
         self.order = turns(self.programs.len(), round, rounds).collect();
@@ -99,12 +79,6 @@ impl Contest {
             let Some(answer) = program.answer(&questions)? else { return Ok(()) };
             ensure!(answer.sum == expected, "{kind:?}: expected the sum {expected}, found {}", answer.sum);
             column.add(Figure::Read(kind), answer.time.as_nanos() as f64 / questions.records() as f64);
-            if kind == Question::Scan
-                && let Some(raw) = program.scan_raw_words()
-            {
-                ensure!(raw.sum == expected, "raw words: expected the sum {expected}, found {}", raw.sum);
-                column.add(Figure::RawScan, raw.time.as_nanos() as f64 / questions.records() as f64);
-            }
             if let Some((figure, bytes)) = Figure::allocation(kind).zip(answer.allocated_bytes) {
                 column.add(figure, bytes as f64 / questions.records() as f64);
             }
@@ -137,7 +111,7 @@ mod tests {
         // Packed rows need a disk, and the usual folder for temporary files may be on tmpfs.
         let folder = tempfile::tempdir_in(std::env::current_exe()?.with_file_name(""))?;
         let contest = Contest { folder, ..Contest::new(crate::programs::Tools::default().rivals(true)?)? };
-        let columns = contest.run(&mut Workload::new(2000), 2, 1, false)?;
+        let columns = contest.run(&mut Workload::new(2000), 2, 1)?;
         assert!(columns.iter().all(|column| column.median(Figure::Read(Question::Index)).is_some()));
         Ok(())
     }

@@ -100,6 +100,15 @@ pub(crate) fn cpu_time_of(_process: i32) -> Option<Duration> {
     None
 }
 
+/// Stops Linux from delaying the timers of this thread by 50 µs, which would count as latency.
+pub(crate) fn wake_up_on_time() {
+    #[cfg(target_os = "linux")]
+    // SAFETY: this call takes only numbers.
+    unsafe {
+        libc::prctl(libc::PR_SET_TIMERSLACK, libc::c_ulong::from(1_u8));
+    }
+}
+
 /// Adds the time in the program and in the kernel.
 fn cpu_time(whose: libc::c_int) -> Duration {
     let mut usage = MaybeUninit::<libc::rusage>::zeroed();

@@ -1,4 +1,4 @@
-//! Publishes the same changes with both forms of deltas, from one snapshot until the next one is due.
+//! Publishes and follows the same changes with both forms of deltas.
 
 use std::path::Path;
 use std::thread::sleep;
@@ -6,101 +6,82 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use hollowcast::Consumer;
-use hollowcast::producer::{DEFAULT_SNAPSHOT_EVERY, Deltas};
-use hollowcast::state::IndexDefinition;
-use hollowcast_measure::dataset::{CHANGED, Setup, consumer_builder};
+use hollowcast::producer::Deltas;
+use hollowcast_measure::dataset::{CHANGED, Setup};
 use hollowcast_measure::generator::Movie;
-use hollowcast_measure::record::GeneratedRecord;
 use tokio::runtime::Runtime;
 
-use crate::command_line::{BASELINE, CommandLine, PATCHES, ROWS};
+use crate::command_line::ROWS;
 use crate::figure::Figure;
-use crate::pages::{self, Pages};
+use crate::form::Form;
+use crate::pages::Pages;
 use crate::program::Column;
-use crate::programs::Tools;
+use crate::programs::{Order, finish_start, indexed_consumer};
 use crate::table::Table;
 use crate::turns::turns;
 
 /// The time after a refresh in which work in the background can end.
 const PAUSE: Duration = Duration::from_millis(100);
+/// Neither a snapshot nor a compaction is due within so many versions.
+const VERSIONS: u32 = 9;
 
-/// A producer and a consumer of one form of deltas.
-struct Form {
+/// A producer and its consumer.
+struct Pair {
     setup: Setup<Movie>,
     consumer: Consumer,
     column: Column,
-    delta_bytes: u64,
 }
 
-pub(crate) fn measure(tools: &Tools, records: u32, repeats: u32) -> Result<Table> {
-    let (program, folder) = (tools.program()?, tempfile::tempdir()?);
-    let (rows, fields) = (folder.path().join("rows"), folder.path().join("fields"));
-    let mut columns = publish(records, &rows, &fields)?;
-    let mut starts = vec![(program, &rows), (program, &fields)];
-    if let Some(baseline) = &tools.baseline {
-        starts.push((baseline.as_path(), &rows));
-        columns.push(Column::new(BASELINE));
-    }
-    for repeat in 0..repeats {
-        for at in turns(starts.len(), repeat, repeats) {
-            let ((program, folder), column) = (starts[at], &mut columns[at]);
-            pages::warm(records as usize);
-            let (dataset, host) = (folder.join("store").join(Movie::DATASET), tempfile::tempdir()?);
-            let command_line = CommandLine { program, dataset, state_directory: host.path().join("state") };
-            let (_, cost) = command_line.run("watch", &["--until", &DEFAULT_SNAPSHOT_EVERY.to_string()])?;
-            column.add_milliseconds(Figure::LateStart, cost.elapsed);
-        }
-    }
-    let setting = format!("{records} records, {} versions after a snapshot", DEFAULT_SNAPSHOT_EVERY - 1);
-    Ok(Table { setting, own_columns: 2, columns })
-}
-
-/// Publishes and follows all versions, with whole rows in one folder and with patches in the other.
-fn publish(records: u32, rows: &Path, fields: &Path) -> Result<Vec<Column>> {
+pub(crate) fn measure(records: u32) -> Result<Table> {
     eprintln!("publishing both forms of deltas");
-    let runtime = Runtime::new()?;
-    let mut forms = [
-        Form::begin(&runtime, ROWS, Deltas::Rows, records, rows)?,
-        Form::begin(&runtime, PATCHES, Deltas::Fields, records, fields)?,
+    let (folder, runtime) = (tempfile::tempdir()?, Runtime::new()?);
+    let begin =
+        |name, form, deltas| Pair::begin(&runtime, name, form, deltas, records, &folder.path().join(name));
+    let mut pairs = [
+        begin(Form::Packed.name(), Form::Packed, Deltas::Fields)?,
+        begin(ROWS, Form::Packed, Deltas::Rows)?,
+        begin(Form::Plain.name(), Form::Plain, Deltas::Fields)?,
     ];
-    for version in 1..DEFAULT_SNAPSHOT_EVERY {
-        turns(2, version as u32, 2).try_for_each(|at| forms[at].change(&runtime))?;
-        let [rows, fields] = forms.each_ref().map(|form| form.consumer.state().tables()[0].fingerprint());
-        ensure!(rows == fields, "the consumers have different records");
+    for version in 0..VERSIONS {
+        turns(pairs.len(), version, VERSIONS).try_for_each(|at| pairs[at].change(&runtime))?;
+        let [first, others @ ..] =
+            pairs.each_ref().map(|pair| pair.consumer.state().tables()[0].fingerprint());
+        ensure!(others == [first; 2], "the consumers have different records");
     }
-    let columns = forms.map(|Form { setup, mut column, delta_bytes, .. }| {
+    let columns = pairs.map(|Pair { setup, column, .. }| {
         runtime.block_on(setup.producer.stop());
-        column.add_megabytes(Figure::DeltaCompressed, delta_bytes / (DEFAULT_SNAPSHOT_EVERY - 1));
         column
     });
-    Ok(columns.into())
+    let setting = format!("{records} records, medians of {VERSIONS} versions");
+    Ok(Table { setting, own_columns: columns.len(), columns: columns.into() })
 }
 
-impl Form {
+impl Pair {
     fn begin(
         runtime: &Runtime,
         name: &'static str,
+        form: Form,
         deltas: Deltas,
         records: u32,
         folder: &Path,
     ) -> Result<Self> {
-        let mut setup =
-            runtime.block_on(Setup::<Movie>::with(records, folder, |producer| producer.deltas(deltas)))?;
+        let setup = Setup::<Movie>::with(records, folder, |producer| form.producer(producer).deltas(deltas));
+        let mut setup = runtime.block_on(setup)?;
         runtime.block_on(setup.full())?;
-        let builder = consumer_builder(&setup.dataset, &folder.join("consumer"));
         let consumer =
-            runtime.block_on(builder.index(IndexDefinition::hash("by_title", "Movie", ["title"])).start())?;
+            runtime.block_on(indexed_consumer(&setup.dataset, folder, form, &Order::Hashed).start())?;
+        finish_start(&consumer, folder)?;
         // A change of 1 % needs far fewer pages than a start.
         let column = Column { pages: Pages::Warm(records as usize / 10), ..Column::new(name) };
-        Ok(Self { setup, consumer, column, delta_bytes: 0 })
+        Ok(Self { setup, consumer, column })
     }
 
     fn change(&mut self, runtime: &Runtime) -> Result<()> {
         let change = self.setup.live.change(CHANGED);
         let publication =
             self.column.time(Figure::Publish, || runtime.block_on(self.setup.incremental(&change)))?;
-        ensure!(publication.bytes.snapshot.is_none(), "a snapshot came early; use more records");
-        self.delta_bytes += publication.bytes.delta.context("there is no delta")?;
+        let bytes = publication.bytes.delta.context("there is no delta")?;
+        self.column.add_megabytes(Figure::DeltaCompressed, bytes);
         self.column.time(Figure::Refresh, || runtime.block_on(self.consumer.refresh()))?;
         sleep(PAUSE);
         Ok(())

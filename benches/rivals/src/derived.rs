@@ -12,6 +12,7 @@ use hollowcast_measure::movies_capnp::movie;
 use hollowcast_measure::report::Samples;
 use rayon::prelude::*;
 
+use crate::form::Form;
 use crate::workload::last_byte;
 
 #[derive(Record)]
@@ -34,7 +35,15 @@ struct Rating {
 
 #[derive(Record)]
 #[hollowcast(name = "Movie")]
-struct Heading<'a> {
+struct Heading {
+    year: u16,
+    title: String,
+}
+
+/// The same fields, as a program with plain rows can borrow them.
+#[derive(Record)]
+#[hollowcast(name = "Movie")]
+struct BorrowedHeading<'a> {
     year: u16,
     title: &'a str,
 }
@@ -47,16 +56,22 @@ impl From<generator::Movie> for Movie<'_> {
     }
 }
 
-/// Returns the table. Both ways take turns, and must publish the same records.
+pub(crate) fn measure(records: u32, rounds: u32) -> Result<String> {
+    let [packed, plain] = Form::ALL.map(|form| rows(records, rounds, form));
+    Ok(format!("| | generated code | derived struct | ratio |\n|---|--:|--:|--:|\n{}{}", packed?, plain?))
+}
+
+/// Both ways take turns, and must publish the same records.
 #[tokio::main]
-pub(crate) async fn measure(records: u32, rounds: u32) -> Result<String> {
+async fn rows(records: u32, rounds: u32, form: Form) -> Result<String> {
     let movies: Vec<_> = (0..records).map(|id| generator::Movie::new(id, 0)).collect();
     let own: Vec<_> = (0..records).map(|id| Movie::from(generator::Movie::new(id, 0))).collect();
     let [mut publishing, mut lookups] = <[[Samples; 2]; 2]>::default();
     let (mut random, mut fingerprint) = (Stream::new(7), None);
     for is_derived in (0..rounds).flat_map(|_| [false, true]) {
         let folder = tempfile::tempdir()?;
-        let mut setup = Setup::<generator::Movie>::new(0, folder.path(), u64::MAX).await?;
+        let mut setup =
+            Setup::<generator::Movie>::with(0, folder.path(), |producer| form.producer(producer)).await?;
         let begun = Instant::now();
         if is_derived {
             setup.producer.set_schema(Schema::default());
@@ -74,25 +89,39 @@ pub(crate) async fn measure(records: u32, rounds: u32) -> Result<String> {
         ensure!(*fingerprint.get_or_insert(found) == found, "the records differ");
         if !is_derived {
             let builder = consumer_builder(&setup.dataset, &folder.path().join("consumer"));
-            let consumer = builder.record::<Heading>().start().await?;
+            let consumer = builder.packed(form.is_packed()).record::<Heading>().start().await?;
             let (state, table) = (consumer.state(), consumer.table::<movie::Owned, u32>()?);
+            let mut reader = table.reader().only(["year", "title"])?;
+            let read = |movie: movie::Reader<'_>| {
+                Some(answer(movie.get_year(), movie.get_title().ok()?.to_str().ok()?))
+            };
             for _ in 0..3 {
-                lookups[0].push(time(&movies, &mut random, &state, |state, id| {
-                    let movie = table.get(state, id)?;
-                    Some(answer(movie.get_year(), movie.get_title().ok()?.to_str().ok()?))
+                lookups[0].push(time(&movies, &mut random, &state, |state, id| match form {
+                    Form::Packed => read(reader.get(state, id)?),
+                    Form::Plain => read(table.get(state, id)?),
                 })?);
-                lookups[1].push(time(&movies, &mut random, &state, |state, id| {
-                    state.get(id).ok()?.map(|movie: Heading| answer(movie.year, movie.title))
+                lookups[1].push(time(&movies, &mut random, &state, |state, id| match form {
+                    Form::Packed => {
+                        state.get(id).ok()?.map(|movie: Heading| answer(movie.year, &movie.title))
+                    }
+                    Form::Plain => {
+                        state.get(id).ok()?.map(|movie: BorrowedHeading| answer(movie.year, movie.title))
+                    }
                 })?);
             }
         }
     }
-    let rows = [("number and text by key, isolated (ns)", lookups), ("publish all records (ms)", publishing)];
-    let rows = rows.map(|(name, samples)| {
+    let rows =
+        [("number and text by key, isolated", "ns", lookups), ("publish all records", "ms", publishing)];
+    let rows = rows.map(|(name, unit, samples)| {
         let [generated, derived] = samples.each_ref().map(Samples::median);
-        format!("| {name} | {generated:.0} | {derived:.0} | {:.2} |\n", derived / generated)
+        format!(
+            "| {name}{}, {unit} | {generated:.0} | {derived:.0} | {:.2} |\n",
+            form.suffix(),
+            derived / generated
+        )
     });
-    Ok(format!("| | generated code | derived struct | ratio |\n|---|--:|--:|--:|\n{}", rows.concat()))
+    Ok(rows.concat())
 }
 
 #[inline(always)]
@@ -105,7 +134,7 @@ fn time(
     movies: &[generator::Movie],
     random: &mut Stream,
     state: &State,
-    look_up: impl Fn(&State, u32) -> Option<u64>,
+    mut look_up: impl FnMut(&State, u32) -> Option<u64>,
 ) -> Result<f64> {
     let ids: Vec<_> = (0..movies.len() / 10).map(|_| random.below(movies.len() as u64) as u32).collect();
     let (state, begun) = (black_box(state), Instant::now());

@@ -7,9 +7,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 
 use crate::catalogue;
-use crate::command_line::{BASELINE, CommandLine};
+use crate::command_line::CommandLine;
 use crate::cost::{self, Cost};
 use crate::figure::{Figure, Input};
+use crate::form::Form;
 use crate::pages::Pages;
 use crate::program::Column;
 use crate::programs::Tools;
@@ -20,7 +21,7 @@ const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/duckdb_import.py");
 
 /// A program that reads files.
 enum Importer<'t> {
-    Hollowcast(&'t Path),
+    Hollowcast(&'t Path, Form),
     /// With the folder of its Python package.
     DuckDb(&'t Path),
 }
@@ -33,12 +34,10 @@ pub(crate) fn measure(tools: &Tools, rows: u32, repeats: u32) -> Result<Table> {
     catalogue::write(&changed, rows, true)?;
     cost::run(python(duckdb).arg("convert").args([&csv, &parquet]))?;
 
-    let mut importers = vec![
-        (Importer::Hollowcast(tools.program()?), Column::new("Hollowcast")),
-        (Importer::DuckDb(duckdb), Column::new("DuckDB")),
-    ];
-    importers
-        .extend(tools.baseline.iter().map(|program| (Importer::Hollowcast(program), Column::new(BASELINE))));
+    let contenders = tools.contenders()?.into_iter();
+    let mut importers: Vec<_> =
+        contenders.map(|it| (Importer::Hollowcast(it.program, it.form), Column::new(it.name))).collect();
+    importers.insert(Form::ALL.len(), (Importer::DuckDb(duckdb), Column::new("DuckDB")));
     for repeat in 1..=repeats {
         eprintln!("publishing files, {repeat} of {repeats}");
         for series in
@@ -61,15 +60,15 @@ pub(crate) fn measure(tools: &Tools, rows: u32, repeats: u32) -> Result<Table> {
     }
     let row_bytes = csv.metadata()?.len() / u64::from(rows);
     let setting = format!("{rows} rows of {row_bytes} bytes, medians of {repeats} runs");
-    Ok(Table { setting, own_columns: 1, columns: importers.into_iter().map(|(_, column)| column).collect() })
+    Ok(Table { setting, own_columns: 2, columns: importers.into_iter().map(|(_, column)| column).collect() })
 }
 
 impl Importer<'_> {
     /// Replaces the records in `folder` by those of `file`, and returns their number.
     fn import(&self, file: &Path, folder: &Path) -> Result<(u64, Cost)> {
         match self {
-            Self::Hollowcast(program) => {
-                let published = CommandLine::new(program, folder).publish(file, "id", &[])?;
+            Self::Hollowcast(program, form) => {
+                let published = CommandLine::new(program, folder).publish(file, "id", form.options())?;
                 published
                     .map(|published| (published.records, published.cost))
                     .context("no record has changed")

@@ -13,6 +13,7 @@ mod everyday;
 mod figure;
 mod files;
 mod form;
+mod grid;
 mod memory;
 mod network;
 mod packed;
@@ -21,7 +22,9 @@ mod program;
 mod programs;
 mod releases;
 mod service;
+mod source;
 mod starts;
+mod stream;
 mod table;
 mod turns;
 mod upload;
@@ -30,16 +33,19 @@ mod workload;
 
 use std::fs;
 use std::path::PathBuf;
+use std::time::Instant;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::{Parser, ValueEnum};
 use hollowcast_measure::machine;
 
 use contest::Contest;
 use figure::Figure;
+use grid::Grid;
+use network::Network;
 use programs::Tools;
 use releases::Releases;
-use starts::RealData;
+use source::RealData;
 use table::Table;
 use workload::Workload;
 
@@ -52,10 +58,10 @@ struct Arguments {
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     records: u32,
     /// Number of measured versions of movies, languages and producers, and of rounds of everyday, vectors, starts,
-    /// network, versions, service, memory and addresses
+    /// network, cycle, versions, service, memory and addresses
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// How often files and first versions are published, and readers are started
+    /// How often files and first versions are published, and how often cycle starts a host at each distance from a snapshot
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
     repeats: u32,
     /// A folder with a file for each release of a dataset, in the order of their names, and the key: data/airports=icao; can be repeated
@@ -64,6 +70,12 @@ struct Arguments {
     /// A file of real records for starts, its key, and a field for a hash index: data/airports/1.csv=icao=name; can be repeated
     #[arg(long, value_name = "FILE=KEY[=FIELD]")]
     starts: Vec<RealData>,
+    /// A JSON array of real records for cycle, its key, and a text field that is indexed and changed; can be repeated
+    #[arg(long, value_name = "FILE=KEY=FIELD")]
+    cycle: Vec<RealData>,
+    /// A JSON array of real records for stream, its key, and a text field that is changed; can be repeated
+    #[arg(long, value_name = "FILE=KEY=FIELD")]
+    stream: Vec<RealData>,
     #[command(flatten)]
     tools: Tools,
     /// A page in which the tables of the measured parts are replaced; can be repeated
@@ -92,12 +104,19 @@ enum Part {
     Producers,
     /// Publish and follow them with both forms of deltas
     Deltas,
-    /// Start and refresh the read service, with plain and packed snapshots of the movies and of --starts
+    /// Publish them and --stream a second time, and stream 100 changes from Kafka through one producer
+    Stream,
+    /// Start the read service right after a snapshot of the movies and of --starts
     Starts,
     /// Start their readers from an S3 server behind a slow link, and from a folder
     Network,
+    /// Start a host at every distance from a snapshot of the movies and of --cycle, beside SQLite
+    #[expect(clippy::doc_markdown, reason = "it is the text of --help")]
+    Cycle,
     /// Look them up in the read service, beside Redis
     Service,
+    /// Measure the tail latency of the read service, while it is idle, refreshes and compacts
+    Latency,
     /// Search sorted and interval indexes after 31 versions, in Rust, Go and Java
     Versions,
     /// Publish and read them as derived structs, beside generated code
@@ -114,78 +133,143 @@ enum Part {
     Addresses,
 }
 
+/// The groups of parts that share their data, in the order in which they are measured.
+const GROUPS: [&[Part]; 15] = [
+    &[Part::Everyday],
+    &[Part::Vectors],
+    &[Part::Movies, Part::Languages],
+    &[Part::Producers],
+    &[Part::Deltas],
+    &[Part::Stream],
+    &[Part::Starts],
+    &[Part::Network, Part::Cycle],
+    &[Part::Service, Part::Latency],
+    &[Part::Versions],
+    &[Part::Derived],
+    &[Part::Files],
+    &[Part::Releases],
+    &[Part::Memory, Part::MemoryLimit],
+    &[Part::Addresses],
+];
+
 fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    let Arguments { records, rounds, repeats, tools, .. } = &arguments;
     if let [dataset, state_directory] = &arguments.follow[..] {
         return memory::limit::follow(dataset, state_directory);
     }
-    let medians = format!("Medians of {rounds} rounds");
-    if arguments.has(Part::Everyday) {
-        arguments.show("everyday", &medians, &everyday::measure(tools, *rounds)?)?;
+    // A run takes long, so one failure does not keep the other parts from writing their tables.
+    let mut failed = Vec::new();
+    for group in GROUPS {
+        let parts =
+            group.iter().filter(|part| arguments.has(**part)).filter_map(ValueEnum::to_possible_value);
+        let name = parts.map(|part| part.get_name().to_owned()).collect::<Vec<_>>().join(" and ");
+        if name.is_empty() {
+            continue;
+        }
+        let begun = Instant::now();
+        if let Err(error) = arguments.measure(group[0]) {
+            eprintln!("{name} failed: {error:?}");
+            failed.push(name.clone());
+        }
+        eprintln!("{name} took {} s", begun.elapsed().as_secs());
     }
-    if arguments.has(Part::Vectors) {
-        arguments.show("vectors", &medians, &everyday::measure_vectors(tools, *rounds)?)?;
-    }
-    if arguments.has(Part::Movies) || arguments.has(Part::Languages) {
-        arguments.run_contest()?;
-    }
-    if arguments.has(Part::Producers) {
-        arguments.report("producers", arguments.compare_producers()?)?;
-    }
-    if arguments.has(Part::Deltas) {
-        arguments.report("deltas", deltas::measure(tools, *records, *repeats)?)?;
-    }
-    if arguments.has(Part::Starts) {
-        let figures = starts::measure(tools, *records, *rounds, &arguments.starts)?;
-        let setting =
-            format!("{records} movies, medians of {rounds} starts. {}.\n\n", machine::description());
-        println!("\n{setting}{}", figures.table(tools.baseline.is_some()));
-        arguments.replace("starts", &format!("{setting}{}", figures.table(false)))?;
-    }
-    if arguments.has(Part::Network) {
-        let table = network::measure(tools, *records, *rounds)?;
-        arguments.show("network", &network::setting(*records, *rounds), &table)?;
-    }
-    let setting = format!("{records} records, medians of {rounds} rounds");
-    if arguments.has(Part::Service) {
-        arguments.show("service", &setting, &service::measure(tools, *records, *rounds)?)?;
-    }
-    if arguments.has(Part::Versions) {
-        arguments.show("versions", &setting, &versions::measure(tools, *records, *rounds)?)?;
-    }
-    if arguments.has(Part::Derived) {
-        arguments.show("derived", &setting, &derived::measure(*records, *rounds)?)?;
-    }
-    if arguments.has(Part::Files) {
-        arguments.report("files", files::measure(tools, *records, *repeats)?)?;
-    }
-    for releases in arguments.releases.iter().filter(|_| arguments.has(Part::Releases)) {
-        arguments.report(&format!("releases of {}", releases.name()), releases.measure(tools)?)?;
-    }
-    if arguments.has(Part::Memory) {
-        let table = memory::measure(tools, *records, *rounds, &arguments.releases)?;
-        arguments.show(
-            "memory",
-            &format!("{records} movies, medians of {rounds} rounds of lookups"),
-            &table,
-        )?;
-    }
-    if arguments.parts.contains(&Part::MemoryLimit) {
-        let table = memory::limit::measure(5 * records, arguments.cgroup.as_deref())?;
-        arguments.show("memory-limit", &format!("{} movies", 5 * records), &table)?;
-    }
-    if arguments.has(Part::Addresses) {
-        let table = addresses::measure(tools, records / 10, arguments.rounds)?;
-        println!("\n{table}");
-        arguments.replace("addresses", &table)?;
-    }
+    ensure!(failed.is_empty(), "these parts have failed: {}", failed.join(", "));
     Ok(())
 }
 
 impl Arguments {
     fn has(&self, part: Part) -> bool {
-        self.parts.is_empty() || self.parts.contains(&part)
+        self.parts.is_empty() && part != Part::MemoryLimit || self.parts.contains(&part)
+    }
+
+    /// Measures the chosen parts in the group of `part`.
+    fn measure(&self, part: Part) -> Result<()> {
+        let Self { ref tools, records, rounds, repeats, .. } = *self;
+        let medians = format!("Medians of {rounds} rounds");
+        let setting = format!("{records} records, medians of {rounds} rounds");
+        match part {
+            Part::Everyday => self.show("everyday", &medians, &everyday::measure(tools, rounds)?),
+            Part::Vectors => self.show("vectors", &medians, &everyday::measure_vectors(tools, rounds)?),
+            Part::Movies | Part::Languages => self.run_contest(),
+            Part::Producers => self.report("producers", self.compare_producers()?),
+            Part::Deltas => self.report("deltas", deltas::measure(records)?),
+            Part::Stream => {
+                let grid = stream::measure(tools, records, repeats, &self.stream)?;
+                self.show_grid(
+                    "stream",
+                    &format!("{records} movies, publishes are medians of {repeats}"),
+                    &grid,
+                )
+            }
+            Part::Starts => {
+                let grid = starts::measure(tools, records, rounds, &self.starts)?;
+                self.show_grid("starts", &format!("{records} movies, medians of {rounds} starts"), &grid)
+            }
+            Part::Network | Part::Cycle => self.start_from_bucket(),
+            Part::Service | Part::Latency => self.serve(&setting),
+            Part::Versions => self.show("versions", &setting, &versions::measure(tools, records, rounds)?),
+            Part::Derived => self.show("derived", &setting, &derived::measure(records, rounds)?),
+            Part::Files => self.report("files", files::measure(tools, records, repeats)?),
+            Part::Releases => self.releases.iter().try_for_each(|releases| {
+                self.report(&format!("releases of {}", releases.name()), releases.measure(tools)?)
+            }),
+            Part::Memory | Part::MemoryLimit => self.count_memory(),
+            Part::Addresses => {
+                let table = addresses::measure(tools, records / 10, rounds)?;
+                println!("\n{table}");
+                self.replace("addresses", &table)
+            }
+        }
+    }
+
+    /// Measures network and cycle, which share their bucket.
+    fn start_from_bucket(&self) -> Result<()> {
+        let Self { ref tools, records, rounds, repeats, .. } = *self;
+        let mut network = Network::publish(tools, records, self.has(Part::Network))?;
+        let setting = format!("{}, medians of {rounds} starts", network::setting(records));
+        if self.has(Part::Network) {
+            self.show("network", &setting, &network.measure(tools, rounds)?)?;
+        }
+        if self.has(Part::Cycle) {
+            let table = network.measure_cycles(tools, rounds, repeats, &self.cycle)?;
+            self.show(
+                "cycle",
+                &format!("{setting} after a snapshot and of {repeats} after each delta"),
+                &table,
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Measures service and latency, which share their datasets.
+    fn serve(&self, setting: &str) -> Result<()> {
+        let movies = service::Movies::publish(&self.tools, self.records, self.has(Part::Latency))?;
+        if self.has(Part::Service) {
+            self.show_grid("service", setting, &service::measure(&movies, self.rounds)?)?;
+        }
+        if self.has(Part::Latency) {
+            let setting =
+                format!("{} movies, {} requests a second", self.records, service::latency::REQUESTS_A_SECOND);
+            self.show_grid("latency", &setting, &service::latency::measure(&movies)?)?;
+        }
+        Ok(())
+    }
+
+    fn count_memory(&self) -> Result<()> {
+        let Self { records, rounds, .. } = *self;
+        if self.has(Part::Memory) {
+            let grid = memory::measure(&self.tools, records, rounds, &self.releases)?;
+            self.show_grid(
+                "memory",
+                &format!("{records} movies, medians of {rounds} rounds of lookups"),
+                &grid,
+            )?;
+        }
+        if self.has(Part::MemoryLimit) {
+            let table = memory::limit::measure(5 * records, self.cgroup.as_deref())?;
+            self.show("memory-limit", &format!("{} movies", 5 * records), &table)?;
+        }
+        Ok(())
     }
 
     /// Measures movies and languages, which share their turns.
@@ -196,12 +280,7 @@ impl Arguments {
         if self.has(Part::Languages) {
             programs.extend(self.tools.languages());
         }
-        let mut columns = Contest::new(programs)?.run(
-            &mut Workload::new(records),
-            self.repeats,
-            rounds,
-            self.has(Part::Movies),
-        )?;
+        let mut columns = Contest::new(programs)?.run(&mut Workload::new(records), self.repeats, rounds)?;
         let readers = columns.split_off(count);
         let setting = format!("{records} records, medians of {rounds} versions");
         let table = Table { setting, own_columns: 3, columns };
@@ -226,7 +305,7 @@ impl Arguments {
     fn compare_producers(&self) -> Result<Table> {
         let Self { records, rounds, repeats, .. } = *self;
         let contest = Contest::new(self.tools.producers()?)?;
-        let mut columns = contest.run(&mut Workload::new(records), repeats, rounds, false)?;
+        let mut columns = contest.run(&mut Workload::new(records), repeats, rounds)?;
         for column in &mut columns {
             column.figures.retain(|figure, _| matches!(figure, Figure::Build | Figure::Publish));
         }
@@ -236,9 +315,18 @@ impl Arguments {
 
     /// Prints a table, and writes it to the page without the column of the baseline.
     fn report(&self, name: &str, mut table: Table) -> Result<()> {
-        println!("\n{}{}", heading(&table), table.figures(false));
+        let baseline = table.beside_baseline();
         table.columns.retain(|column| column.name != command_line::BASELINE);
-        self.replace(name, &format!("{}{}", heading(&table), table.figures(false)))
+        self.show(name, &table.setting, &table.figures(false))?;
+        baseline.inspect(|table| println!("{table}"));
+        Ok(())
+    }
+
+    /// Does the same for a grid.
+    fn show_grid(&self, name: &str, setting: &str, grid: &Grid) -> Result<()> {
+        self.show(name, setting, &grid.table())?;
+        grid.beside_baseline().inspect(|table| println!("{table}"));
+        Ok(())
     }
 
     /// Prints a finished table, and writes it to the page.

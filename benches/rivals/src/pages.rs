@@ -7,16 +7,12 @@ use std::fs::{self, File};
 use std::hint::black_box;
 use std::io;
 use std::path::Path;
-use std::thread::sleep;
-use std::time::Duration;
 
 use memmap2::{Mmap, MmapMut};
 
 /// More memory than any program takes for each record that it starts with, its files included.
 const BYTES_A_RECORD: usize = 500;
 const SMALL_PAGE_BYTES: usize = 4096;
-/// The time in which a virtual machine returns its free pages.
-const IDLE: Duration = Duration::from_secs(6);
 
 /// The free pages that a measured step finds.
 #[derive(Clone, Copy)]
@@ -25,17 +21,13 @@ pub(crate) enum Pages {
     Any,
     /// Pages that were just in use, enough for so many records.
     Warm(usize),
-    /// Pages that a first publication gets on an idle machine.
-    New,
 }
 
 impl Pages {
     /// Prepares a first publication, which takes twice the memory of a start.
     pub(crate) fn before_publishing(self) {
-        match self {
-            Self::Any => {}
-            Self::Warm(records) => warm(2 * records),
-            Self::New => sleep(IDLE),
+        if let Self::Warm(records) = self {
+            warm(2 * records);
         }
     }
 

@@ -25,11 +25,6 @@ pub(crate) trait Program {
         false
     }
 
-    /// Tells whether the first publication is also measured on new pages, which takes long.
-    fn shows_new_pages(&self) -> bool {
-        false
-    }
-
     /// Publishes `movies` in an empty folder, and starts the reader.
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()>;
 
@@ -42,11 +37,6 @@ pub(crate) trait Program {
     /// Reads all fields of the movies `ids`. Only Hollowcast's readers in Go and Java are asked.
     fn read_whole(&mut self, _ids: &[u32]) -> Result<Option<Answer>> {
         Ok(None)
-    }
-
-    /// Adds up all years from bare rows, which no scan can beat. Only Hollowcast has this limit.
-    fn scan_raw_words(&self) -> Option<Answer> {
-        None
     }
 }
 

@@ -41,30 +41,37 @@ impl Releases {
         eprintln!("publishing the releases in {}", self.folder.display());
         let (files, folder) = (self.files()?, tempfile::tempdir()?);
         let command_line = |program, name: &str| CommandLine::new(program, &folder.path().join(name));
-        let (own, plain) = (command_line(tools.program()?, "default"), Form::Plain.options());
-        let (first, counts) = self.publish("Hollowcast", &own, &files, plain)?;
-        let rows = command_line(own.program, "rows");
-        let mut columns =
-            vec![first, self.publish(ROWS, &rows, &files, &[plain, &["--deltas", "rows"]].concat())?.0];
+        let (own, packed) = (command_line(tools.program()?, "default"), Form::Packed);
+        let (first, counts) = self.publish(packed.name(), &own, &files, packed, &[])?;
+        let mut columns = vec![first];
+        for (name, form, options) in
+            [(Form::Plain.name(), Form::Plain, &[][..]), (ROWS, packed, &["--deltas=rows"])]
+        {
+            columns.push(self.publish(name, &command_line(own.program, name), &files, form, options)?.0);
+        }
         if let Some(library) = &tools.hollow {
             columns.push(self.publish_with_hollow(library, &own, &counts).context(HOLLOW)?);
         }
         if let Some(program) = &tools.baseline {
-            columns.push(self.publish(BASELINE, &command_line(program, BASELINE), &files, plain)?.0);
+            columns.push(self.publish(BASELINE, &command_line(program, BASELINE), &files, packed, &[])?.0);
         }
         let setting =
             format!("{}: {} releases, the first with {} records", self.name(), files.len(), counts[0]);
-        Ok(Table { setting, own_columns: 2, columns })
+        Ok(Table { setting, own_columns: 3, columns })
     }
 
-    /// Publishes only the first release, in `folder`. Returns the dataset, and Hollow's bytes for each of its records.
-    pub(crate) fn publish_first(&self, tools: &Tools, folder: &Path) -> Result<(PathBuf, f64)> {
-        let own = CommandLine::new(tools.program()?, folder);
-        let first = own.publish(&self.files()?[0], &self.key, Form::Plain.options())?;
-        let first = first.context("nothing was published")?;
+    /// Publishes only the first release, in `folder`. Returns both datasets, and Hollow's bytes for a record.
+    pub(crate) fn publish_first(&self, tools: &Tools, folder: &Path) -> Result<([PathBuf; 2], f64)> {
+        let (program, file) = (tools.program()?, &self.files()?[0]);
+        let [own, plain] = Form::ALL.map(|form| CommandLine::new(program, &folder.join(form.word())));
+        let first = own.publish(file, &self.key, Form::Packed.options())?.context("nothing was published")?;
+        plain.publish(file, &self.key, Form::Plain.options())?;
         let library = tools.hollow.as_deref().context("this part needs --hollow")?;
         let hollow = self.publish_with_hollow(library, &own, &[first.records]).context(HOLLOW)?;
-        Ok((own.dataset, hollow.median(Figure::ReleaseMemory).expect("each column has this figure")))
+        Ok((
+            [own.dataset, plain.dataset],
+            hollow.median(Figure::ReleaseMemory).expect("each column has this figure"),
+        ))
     }
 
     /// Returns the files of records in the order of their names.
@@ -91,8 +98,10 @@ impl Releases {
         name: &'static str,
         command_line: &CommandLine<'_>,
         files: &[PathBuf],
+        form: Form,
         options: &[&str],
     ) -> Result<(Column, Vec<u64>)> {
+        let options = &[form.options(), options].concat();
         let versions =
             files.iter().filter_map(|file| command_line.publish(file, &self.key, options).transpose());
         let versions = versions.collect::<Result<Vec<_>>>()?;
@@ -100,9 +109,10 @@ impl Releases {
         let deltas = later.iter().map(|version| version.delta).sum::<Option<u64>>();
         let stats: Value =
             serde_json::from_slice(&command_line.run("stats", &["--version", "1", "--json"])?.0)?;
+        let size = if form.is_packed() { &stats["types"][0]["packed"] } else { &stats["types"][0] };
         let column = sizes(
             name,
-            stats["types"][0]["bytes_a_record"].as_f64().context("stats has no size")?,
+            size["bytes_a_record"].as_f64().context("stats has no size")?,
             first.snapshot.context("the first version has no snapshot")?,
             deltas.context("a version has no delta")?,
         );

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use hollowcast_measure::report::digits;
 
 use crate::figure::Figure;
+use crate::grid::Grid;
 use crate::program::Column;
 use crate::programs::HOLLOW;
 use crate::workload::Question;
@@ -42,6 +43,19 @@ impl Table {
             table += &line(&label, self.columns.iter().enumerate().map(cell).collect());
         }
         table
+    }
+
+    /// Returns a table that compares the first column with the baseline, if there is one.
+    pub(crate) fn beside_baseline(&self) -> Option<String> {
+        let names: Vec<_> = self.columns.iter().map(|column| column.name).collect();
+        let mut grid = Grid::new(&names, self.own_columns);
+        for (at, column) in self.columns.iter().enumerate() {
+            for (figure, samples) in &column.figures {
+                let (name, unit) = figure.label();
+                grid.add(&format!("{name}, {unit}"), at, samples.median());
+            }
+        }
+        grid.beside_baseline()
     }
 
     /// Returns a list of all figures in which a rival is better.

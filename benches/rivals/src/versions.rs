@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use hollowcast::producer::DEFAULT_SNAPSHOT_EVERY;
-use hollowcast::state::{IndexDefinition, IntervalDefinition, Row};
+use hollowcast::state::{IndexDefinition, IntervalDefinition, Row, RowBuffer};
 use hollowcast::{Consumer, Dataset, State};
 use hollowcast_measure::dataset::{CHANGED, consumer_builder};
 use hollowcast_measure::generator::Stream;
@@ -26,6 +26,7 @@ use tokio::runtime::Runtime;
 
 use crate::command_line::CommandLine;
 use crate::cost;
+use crate::form::Form;
 use crate::programs::{Process, Tools, java_with_reader};
 use crate::table::{header, line};
 
@@ -35,9 +36,14 @@ const DELTAS: u64 = DEFAULT_SNAPSHOT_EVERY - 1;
 /// The first rounds are not measured, so that Java can compile its code.
 const WARM_UP_ROUNDS: u32 = 2;
 /// The time after a refresh in which work in the background can end.
-const PAUSE: Duration = Duration::from_millis(200);
+const PAUSE: Duration = Duration::from_millis(100);
 
 pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32) -> Result<String> {
+    let [packed, plain] = Form::ALL.map(|form| rows(tools, records, rounds, form));
+    Ok(header(&["fresh state", &format!("after {DELTAS} versions"), "ratio"]) + &packed? + &plain?)
+}
+
+fn rows(tools: &Tools, records: u32, rounds: u32, form: Form) -> Result<String> {
     let (folder, runtime, mut random) = (tempfile::tempdir()?, Runtime::new()?, Stream::new(7));
     let (folder, records, program) = (folder.path(), u64::from(records), tools.program()?);
     let mut draw = |count: u64| -> Vec<u64> { (0..count).map(|_| random.below(records)).collect() };
@@ -45,16 +51,16 @@ pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32) -> Result<String
 
     eprintln!("following {DELTAS} versions");
     let mut prices: Vec<u64> = (0..records).collect();
-    followed.publish(&write(folder, (0..).zip(prices.clone()))?, "first", &["--packed=false"])?;
+    followed.publish(&write(folder, (0..).zip(prices.clone()))?, "first", form.options())?;
     let mut changes = Vec::new();
     for _ in 0..DELTAS {
         let items = draw((CHANGED * records as f64 / DELTAS as f64).ceil() as u64);
         items.iter().for_each(|item| prices[*item as usize] += 1);
         changes.push(items.into_iter().map(|item| (item, prices[item as usize])).collect::<BTreeMap<_, _>>());
     }
-    fresh.publish(&write(folder, (0..).zip(prices.clone()))?, "first", &["--packed=false"])?;
+    fresh.publish(&write(folder, (0..).zip(prices.clone()))?, "first", form.options())?;
 
-    let consumers = [start(&runtime, &fresh.dataset)?, start(&runtime, &followed.dataset)?];
+    let consumers = [start(&runtime, &fresh.dataset, form)?, start(&runtime, &followed.dataset, form)?];
     let mut others = start_others(tools, folder, [&fresh.dataset, &followed.dataset])?;
     refresh(&mut others, 1)?;
     for (version, change) in (2..).zip(changes) {
@@ -64,7 +70,7 @@ pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32) -> Result<String
         sleep(PAUSE);
     }
 
-    let mut table = header(&["fresh state", &format!("after {DELTAS} versions"), "ratio"]);
+    let mut table = String::new();
     for (language, name) in ["Rust", "Go", "Java"].into_iter().enumerate() {
         for (index, word) in [("sorted", title as fn(u64) -> String), ("interval", point)] {
             let mut samples = <[Samples; 2]>::default();
@@ -90,7 +96,7 @@ pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32) -> Result<String
             }
             let [fresh, followed] = samples.map(|samples| samples.median());
             table += &line(
-                &format!("{name}, {index} index, ns"),
+                &format!("{name}, {index} index{}, ns", form.suffix()),
                 [fresh, followed, followed / fresh].map(digits).into(),
             );
         }
@@ -116,8 +122,9 @@ fn write(folder: &Path, items: impl IntoIterator<Item = (u64, u64)>) -> Result<P
     Ok(file)
 }
 
-fn start(runtime: &Runtime, dataset: &Path) -> Result<Consumer> {
+fn start(runtime: &Runtime, dataset: &Path, form: Form) -> Result<Consumer> {
     let builder = consumer_builder(&Dataset::open(dataset)?, &dataset.with_file_name("consumer"))
+        .packed(form.is_packed())
         .index(IndexDefinition::sorted("sorted", "Record", ["title"]))
         .interval_index(IntervalDefinition::between("interval", "Record", "first", "last"));
     Ok(runtime.block_on(builder.start())?)
@@ -145,7 +152,8 @@ fn refresh(others: &mut [Process], expected: u64) -> Result<()> {
 
 /// Answers in Rust. The price follows the word that tells which optional fields are set.
 fn answer(state: &State, index: &str, words: &[String]) -> [u64; 2] {
-    let price = |row: Option<Row<'_>>| row.expect("the item exists").reader().data_word(1);
+    let mut buffer = RowBuffer::new();
+    let mut price = |row: Option<Row<'_>>| buffer.read(row.expect("the item exists")).data_word(1);
     let (sorted, intervals) = (&state.indexes()[0], &state.interval_indexes()[0]);
     let points: Vec<i64> = words.iter().flat_map(|word| word.parse()).collect();
     let positions: Vec<u32> = (0..words.len() as u32).collect();

@@ -24,8 +24,7 @@ timed_java=(java -Xbatch -Xms768m -Xmx768m -XX:+AlwaysPreTouch -cp "$classes:$ho
 
 measure() {
     local data=$1 name=$2 form
-    # A dataset has the same records after its deltas.
-    local snapshot=$build/${name%-deltas}.hollow
+    local snapshot=$build/$name.hollow
     [ -e "$snapshot" ] || java -cp "$classes:$hollow" Everyday write "$data" "$snapshot" "$build/state-$name-plain" >&2
     for form in ${FORMS:-plain packed}; do
         "${timed_java[@]}" Everyday "$form" "$data" "$snapshot" "$build/state-$name-$form"

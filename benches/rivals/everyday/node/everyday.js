@@ -74,7 +74,7 @@ async function addHollowcast(form) {
 }
 
 async function addLmdb() {
-  const path = `${build}/lmdb-node-${basename(folder).replace(/-deltas$/, "")}`;
+  const path = `${build}/lmdb-node-${basename(folder)}`;
   const database = lmdb.open({ path, sharedStructuresKey: Symbol.for("structures"), noSync: true });
   if (!database.doesExist(keys[0])) {
     const texts = readFileSync(`${folder}/records.jsonl`, "utf8").trim().split("\n");

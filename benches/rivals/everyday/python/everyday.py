@@ -72,7 +72,7 @@ def hollowcast_trials(build: Path, folder: Path, form: str, keys: list[str]) -> 
 
 
 def open_lmdb(build: Path, folder: Path) -> Any:
-    path = build / f"lmdb-python-{folder.name.removesuffix('-deltas')}"
+    path = build / f"lmdb-python-{folder.name}"
     database = lmdb.open(str(path), map_size=1 << 30, sync=False)
     if not database.stat()["entries"]:
         with (folder / "records.jsonl").open("rb") as file, database.begin(write=True) as transaction:

@@ -56,7 +56,7 @@ fn main() -> Result<()> {
     for folder in arguments {
         let folder = Path::new(&folder);
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
-        match name.trim_end_matches("-deltas") {
+        match &*name {
             "airports" => measure::<Airport>(folder, &name, compares_forms)?,
             "cities" => measure::<City>(folder, &name, compares_forms)?,
             "browsers" => measure::<Feature>(folder, &name, compares_forms)?,

@@ -4,7 +4,7 @@ pub(crate) mod limit;
 mod reader;
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use hollowcast::state::RowBuffer;
@@ -13,16 +13,16 @@ use hollowcast_measure::dataset::{CHANGED, Setup};
 use hollowcast_measure::generator::{Movie, Stream};
 use hollowcast_measure::movies_capnp::movie;
 use hollowcast_measure::record::GeneratedRecord;
-use hollowcast_measure::report::{Samples, digits};
+use hollowcast_measure::report::Samples;
 use rayon::prelude::*;
 use tokio::runtime::Runtime;
 
-use crate::cost::own_cpu_time;
 use crate::figure::Figure;
+use crate::form::Form;
+use crate::grid::Grid;
 use crate::program::{Answer, Column, Program};
 use crate::programs::{self, Tools};
 use crate::releases::Releases;
-use crate::table::line;
 use crate::workload::{Question, Questions, Workload};
 use reader::{Lookup, Reader, wait_while};
 
@@ -30,39 +30,50 @@ const AIRPORTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../cli/airports=
 const LOOKUPS_BEFORE_COUNTING: u32 = 1_000_000;
 /// Hollow, Go and Java follow only the first versions.
 const COMMON_VERSIONS: u32 = 2;
-const REFRESHES: u32 = 50;
+/// These refreshes include two compactions.
+const REFRESHES: u32 = 32;
 /// These first rounds of lookups are not measured, so that Java can compile its code.
 const WARM_UP_ROUNDS: u32 = 2;
 
 /// The columns.
-const PLAIN: usize = 0;
-const PACKED: usize = 1;
+const PACKED: usize = 0;
+const PLAIN: usize = 1;
 const HOLLOW: usize = 2;
 
-/// The rows of the table, each with its label.
-#[derive(Default)]
-struct Figures(Vec<(String, [Option<Samples>; 3])>);
+struct Figures(Grid);
+
+impl Default for Figures {
+    fn default() -> Self {
+        Self(Grid::new(&[Form::Packed.name(), Form::Plain.name(), programs::HOLLOW], 2))
+    }
+}
 
 /// Returns the table for `records` movies, the airports, and the first of each of `releases`.
-pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32, releases: &[Releases]) -> Result<String> {
+pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32, releases: &[Releases]) -> Result<Grid> {
     let (mut figures, airports) = (Figures::default(), AIRPORTS.parse().map_err(anyhow::Error::msg)?);
     for releases in [&airports].into_iter().chain(releases.iter().filter(|other| other.name() != "airports"))
     {
         let folder = tempfile::tempdir()?;
-        let (dataset, hollow_bytes) = releases.publish_first(tools, folder.path())?;
-        figures.count_bytes(&releases.name(), &dataset, folder.path(), hollow_bytes)?;
+        let (datasets, hollow_bytes) = releases.publish_first(tools, folder.path())?;
+        figures.count_bytes(&releases.name(), &datasets, folder.path(), hollow_bytes)?;
     }
     figures.follow_movies(tools, records, rounds)?;
-    Ok(figures.table())
+    Ok(figures.0)
 }
 
 impl Figures {
     /// Starts a consumer of each form, counts its bytes after many lookups, and returns both.
-    fn count_bytes(&mut self, name: &str, dataset: &Path, folder: &Path, hollow: f64) -> Result<[Reader; 2]> {
+    fn count_bytes(
+        &mut self,
+        name: &str,
+        datasets: &[PathBuf; 2],
+        folder: &Path,
+        hollow: f64,
+    ) -> Result<[Reader; 2]> {
         eprintln!("counting the bytes of {name}");
-        let plain = Reader::start(dataset, folder.join("plain"), false)?;
-        let packed = Reader::start(dataset, folder.join("packed"), true)?;
-        let states = [plain.consumer.state(), packed.consumer.state()];
+        let plain = Reader::start(&datasets[PLAIN], folder.join("plain-host"), false)?;
+        let packed = Reader::start(&datasets[PACKED], folder.join("packed-host"), true)?;
+        let states = [packed.consumer.state(), plain.consumer.state()];
         let table = &states[PLAIN].tables()[0];
         let (originals, copies) =
             (states[PLAIN].records(table.name())?, states[PACKED].records(table.name())?);
@@ -83,7 +94,7 @@ impl Figures {
             self.add(&label, column, bytes as f64 / table.len() as f64);
         }
         self.add(&label, HOLLOW, hollow);
-        Ok([plain, packed])
+        Ok([packed, plain])
     }
 
     fn follow_movies(&mut self, tools: &Tools, records: u32, rounds: u32) -> Result<()> {
@@ -98,45 +109,49 @@ impl Figures {
         changes.iter().try_for_each(|changes| hollow.change(changes, &mut of_hollow))?;
         let of_hollow = |figure| of_hollow.median(figure).expect("Hollow has this figure");
 
-        let own = folder.join("Hollowcast");
-        let mut setup = runtime.block_on(Setup::<Movie>::new(records, &own, u64::MAX))?;
-        let before = own_cpu_time();
-        runtime.block_on(setup.producer.cycle(|writer| {
-            movies.par_iter().try_for_each(|movie| writer.add::<movie::Owned>(|to| movie.write_to(to)))
-        }))?;
-        let publishing = own_cpu_time() - before;
+        let mut setups = Vec::new();
+        for form in Form::ALL {
+            let own = folder.join(form.name());
+            let setup =
+                runtime.block_on(Setup::<Movie>::with(records, &own, |producer| form.producer(producer)));
+            let mut setup = setup?;
+            runtime.block_on(setup.producer.cycle(|writer| {
+                movies.par_iter().try_for_each(|movie| writer.add::<movie::Owned>(|to| movie.write_to(to)))
+            }))?;
+            setups.push(setup);
+        }
         let mut others = vec![(HOLLOW, hollow)];
-        for (at, (column, mut program)) in (0..).zip([PLAIN, PACKED].into_iter().cycle().zip(tools.forms()?))
+        for (at, (column, mut program)) in (0..).zip([PACKED, PLAIN].into_iter().cycle().zip(tools.forms()?))
         {
             let folder = folder.join(format!("reader-{at}"));
             fs::create_dir(&folder)?;
             program.begin(&folder, &movies, &mut Column::new(""))?;
             others.push((column, program));
         }
-        let dataset = own.join("store").join(Movie::DATASET);
-        let readers = self.count_bytes("movies", &dataset, folder, of_hollow(Figure::Memory))?;
+        let datasets = Form::ALL.map(|form| folder.join(form.name()).join("store").join(Movie::DATASET));
+        let readers = self.count_bytes("movies", &datasets, folder, of_hollow(Figure::Memory))?;
 
         let mut worst = Worst::default();
         for changes in &changes {
             // The producer draws the same changes as the workload.
-            publish(&runtime, &mut setup)?;
+            setups.iter_mut().try_for_each(|setup| publish(&runtime, setup))?;
             worst.refresh(&readers)?;
             others[1..].iter_mut().try_for_each(|(_, other)| other.change(changes, &mut Column::new("")))?;
         }
         eprintln!("looking up movies");
-        let mut lookups = Self::default();
         for round in 0..WARM_UP_ROUNDS + rounds {
-            let figures = if round < WARM_UP_ROUNDS { &mut Self::default() } else { &mut lookups };
+            let figures = if round < WARM_UP_ROUNDS { &mut Self::default() } else { &mut *self };
             figures.look_up(&mut workload, &readers, &mut others)?;
         }
         drop(others);
         eprintln!("following {REFRESHES} versions");
         let mut random = Stream::new(17);
         for _ in COMMON_VERSIONS..REFRESHES {
-            publish(&runtime, &mut setup)?;
+            setups.iter_mut().try_for_each(|setup| publish(&runtime, setup))?;
             worst.refresh(&readers)?;
             // These lookups also keep all pages in use.
-            let (ids, expected) = Lookup::Whole.draw(&setup.live, records as usize / 10, &mut random);
+            let (ids, expected) =
+                Lookup::Whole.draw(&setups[PACKED].live, records as usize / 10, &mut random);
             checked(&readers[PACKED].answer(Lookup::Whole, &ids)?, expected, ids.len())?;
         }
 
@@ -148,13 +163,9 @@ impl Figures {
             self.add("the same, size of the state with its heap", column, of_each(worst.sizes[column]));
         }
         self.add("resident bytes during a compaction", PACKED, of_each(worst.compacting_bytes));
-        self.0.extend(lookups.0);
-        let [plain, packed] = worst.milliseconds.map(|samples| samples.median());
+        let [packed, plain] = worst.milliseconds.map(|samples| samples.median());
         for (column, time) in [(PLAIN, plain), (PACKED, packed), (HOLLOW, of_hollow(Figure::Refresh))] {
             self.add("refresh a reader, 1 % changed, ms", column, time);
-        }
-        for (column, time) in [(PLAIN, publishing), (PACKED, readers[PACKED].packing_cpu_time)] {
-            self.add("publish (plain) or pack a movie, CPU µs", column, of_each(time.as_micros() as u64));
         }
         Ok(())
     }
@@ -201,23 +212,7 @@ impl Figures {
     }
 
     fn add(&mut self, label: &str, column: usize, value: f64) {
-        let at = self.0.iter().position(|(known, _)| known == label).unwrap_or_else(|| {
-            self.0.push((label.to_owned(), Default::default()));
-            self.0.len() - 1
-        });
-        self.0[at].1[column].get_or_insert_default().push(value);
-    }
-
-    fn table(&self) -> String {
-        let names = ["plain rows", "packed rows", programs::HOLLOW, "packed ÷ plain", "packed ÷ Hollow"];
-        let mut table = line("", names.map(str::to_owned).into()) + &line("---", vec!["--:".to_owned(); 5]);
-        for (label, samples) in &self.0 {
-            let medians = samples.each_ref().map(|samples| samples.as_ref().map(Samples::median));
-            let ratios = [PLAIN, HOLLOW].map(|other| Some(medians[PACKED]? / medians[other]?));
-            let cells = medians.into_iter().chain(ratios).map(|cell| cell.map_or("–".to_owned(), digits));
-            table += &line(label, cells.collect());
-        }
-        table
+        self.0.add(label, column, value);
     }
 }
 

@@ -13,7 +13,6 @@ use hollowcast_measure::lookups::sum_of_answers;
 use hollowcast_measure::movies_capnp::movie;
 use tokio::runtime::Runtime;
 
-use crate::cost::own_cpu_time;
 use crate::pages::resident_bytes;
 use crate::program::Answer;
 use crate::workload::last_byte;
@@ -52,7 +51,6 @@ impl Lookup {
 
 pub(super) struct Reader {
     pub(super) consumer: Consumer,
-    pub(super) packing_cpu_time: Duration,
     directory: PathBuf,
     runtime: Runtime,
 }
@@ -62,9 +60,8 @@ impl Reader {
     pub(super) fn start(dataset: &Path, directory: PathBuf, is_packed: bool) -> Result<Self> {
         let (runtime, dataset) = (Runtime::new()?, Dataset::open(dataset)?);
         let consumer = runtime.block_on(consumer_builder(&dataset, &directory).packed(is_packed).start())?;
-        let before = own_cpu_time();
         wait_while("packing", || Ok(consumer.packing() == Some(Packing::Running)))?;
-        Ok(Self { consumer, packing_cpu_time: own_cpu_time() - before, directory, runtime })
+        Ok(Self { consumer, directory, runtime })
     }
 
     /// Moves to the next version, and returns the time that this took.

@@ -37,14 +37,16 @@ impl Bucket {
         Ok(Self { folder, endpoint: format!("http://{}", link.address), link, _server: server })
     }
 
-    pub(super) fn dataset(&self, name: &str) -> Result<Dataset> {
-        Ok(Store::open(format!("s3://{NAME}").as_str(), &self.options())?.dataset(name)?)
+    /// Returns the dataset `name` behind the link, and as a folder.
+    pub(super) fn stores(&self, name: &str) -> Result<[Dataset; 2]> {
+        let remote = Store::open(format!("s3://{NAME}").as_str(), &self.options())?.dataset(name)?;
+        Ok([remote, Dataset::open(self.folder.join(name))?])
     }
 
-    /// Returns the arguments with which a program `hollowcast` finds the dataset `name`.
-    pub(super) fn arguments(&self, name: &str) -> Vec<String> {
+    /// Returns the URL and the options with which a program `hollowcast` finds the dataset `name`.
+    pub(super) fn location(&self, name: &str) -> (PathBuf, Vec<String>) {
         let options = self.options().map(|(key, value)| format!("--store-option={key}={value}"));
-        [format!("s3://{NAME}/{name}")].into_iter().chain(options).collect()
+        (format!("s3://{NAME}/{name}").into(), options.into())
     }
 
     /// Returns a client of the library that Hollowcast uses too.

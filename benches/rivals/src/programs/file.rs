@@ -69,10 +69,6 @@ impl<D: Database> Program for FileInBucket<D> {
         D::NAME
     }
 
-    fn shows_new_pages(&self) -> bool {
-        true
-    }
-
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
         self.original = folder.join(FILE);
         self.writer = D::Writer::default();

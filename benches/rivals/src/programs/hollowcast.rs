@@ -1,16 +1,11 @@
 //! Hollowcast with a folder as its store, and a state directory each for producer and consumer.
 
-use std::hint::black_box;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
 
 use anyhow::{Context, Result};
 use hollowcast::consumer::{ConsumerBuilder, Packing};
-use hollowcast::segment::Words;
-use hollowcast::state::{
-    Index, IndexDefinition, IndexValue, SortedIndex, TableReader, TypedIndex, TypedTable,
-};
-use hollowcast::{Consumer, Dataset, Operator, State};
+use hollowcast::state::{IndexDefinition, TypedIndex, TypedTable};
+use hollowcast::{Consumer, Dataset, Operator, Record, State};
 use hollowcast_measure::dataset::{Setup, consumer_builder, published};
 use hollowcast_measure::generator::Movie;
 use hollowcast_measure::movies_capnp::movie;
@@ -25,12 +20,14 @@ use crate::pages::resident_bytes;
 use crate::program::{Answer, Column, Program, Reader};
 use crate::workload::{Changes, Questions, RANGE, last_byte};
 
-const INDEX: &str = "by_title";
+/// The names that the derive gives to the indexes of [`Hashed`] and [`Sorted`].
+const HASHED: &str = Hashed::DESCRIPTION.indexes[0].name;
+const SORTED: &str = Sorted::DESCRIPTION.indexes[0].name;
 const STATE_DIRECTORY: &str = "consumer";
 
-/// Returns the dataset of the first column, given the folder of another program.
-pub(super) fn dataset_beside(folder: &Path) -> PathBuf {
-    folder.with_file_name(Form::Plain.name()).join("store").join(Movie::DATASET)
+/// Returns the dataset of the column with `form`, given the folder of another program.
+pub(super) fn dataset_beside(folder: &Path, form: Form) -> PathBuf {
+    folder.with_file_name(form.name()).join("store").join(Movie::DATASET)
 }
 
 /// The kind of the index.
@@ -58,10 +55,6 @@ impl Program for Hollowcast {
             Order::Hashed => self.form.name(),
             Order::Sorted => "with sorted index",
         }
-    }
-
-    fn shows_new_pages(&self) -> bool {
-        matches!(self.order, Order::Hashed)
     }
 
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
@@ -116,26 +109,11 @@ impl Program for Hollowcast {
         let (_, consumer) = self.parts.as_ref().expect("the program has begun");
         answer_from(consumer, questions)
     }
-
-    fn scan_raw_words(&self) -> Option<Answer> {
-        let state = self.parts.as_ref().filter(|_| self.form == Form::Plain)?.1.state();
-        let (table, mut words) = (&state.tables()[0], Words::with_capacity(0));
-        for row in table.rows().map(|row| row.reader()) {
-            words.extend_from_slice(row.data_section());
-            words.extend_from_slice(row.pointer_section());
-        }
-        // The year follows the 32 bits of the key.
-        let rows = || black_box(&words).chunks_exact(words.len() / table.len() as usize);
-        let scan = || rows().map(|row| row[0] >> 32 & 0xFFFF).sum::<u64>();
-        black_box(scan());
-        let begun = Instant::now();
-        Some(Answer { sum: black_box(scan()), time: begun.elapsed(), allocated_bytes: None })
-    }
 }
 
 /// Configures a consumer with an index of titles, and a state directory in `folder`.
 ///
-/// It starts as `serve` and the libraries for other languages do, which unpack a packed snapshot in the background.
+/// It starts as `serve` and the libraries for other languages do, which check a packed snapshot in the background.
 pub(crate) fn indexed_consumer(
     dataset: &Dataset,
     folder: &Path,
@@ -143,9 +121,9 @@ pub(crate) fn indexed_consumer(
     order: &Order,
 ) -> ConsumerBuilder {
     let builder = consumer_builder(dataset, &folder.join(STATE_DIRECTORY));
-    builder.packed(form == Form::Packed).unpacks_lookups().index(match order {
-        Order::Hashed => IndexDefinition::hash(INDEX, "Movie", ["title"]),
-        Order::Sorted => IndexDefinition::sorted(INDEX, "Movie", ["title"]),
+    builder.packed(form.is_packed()).unpacks_lookups().index(match order {
+        Order::Hashed => IndexDefinition::hash(HASHED, "Movie", ["title"]),
+        Order::Sorted => IndexDefinition::sorted(SORTED, "Movie", ["title"]),
     })
 }
 
@@ -162,19 +140,22 @@ pub(crate) fn finish_start(consumer: &Consumer, folder: &Path) -> Result<u64> {
 
 /// Answers from an [`indexed_consumer`].
 pub(crate) fn answer_from(consumer: &Consumer, questions: &Questions) -> Result<Option<Answer>> {
+    let state = &consumer.state();
     if consumer.packing().is_some() {
-        return Ok(PackedView::new(consumer, &consumer.state())?.answer(questions));
+        return Ok(Structs {
+            state,
+            is_sorted: consumer.sorted_index::<movie::Owned, String>(SORTED).is_ok(),
+        }
+        .answer(questions));
     }
-    let (movies, by_title, sorted) =
-        (consumer.table()?, consumer.index(INDEX)?, consumer.sorted_index(INDEX).ok());
-    Ok(View { state: &consumer.state(), movies, by_title, sorted }.answer(questions))
+    Ok(View { state, movies: consumer.table()?, by_title: consumer.index(HASHED)? }.answer(questions))
 }
 
+/// Reads plain rows in place, with generated code.
 struct View<'s> {
     state: &'s State,
     movies: TypedTable<movie::Owned, u32>,
     by_title: TypedIndex<movie::Owned, String>,
-    sorted: Option<SortedIndex<movie::Owned, String>>,
 }
 
 impl Reader for View<'_> {
@@ -197,62 +178,79 @@ impl Reader for View<'_> {
         self.by_title.get(self.state, title).expect("the title exists").get_year()
     }
 
-    fn years_from(&mut self, title: &str) -> Option<u64> {
-        let movies = self.sorted.as_ref()?.range(self.state, title..);
-        Some(movies.take(RANGE).map(|movie| u64::from(movie.get_year())).sum())
-    }
-
-    fn all_years(&mut self) -> u64 {
-        self.movies.iter(self.state).map(|movie| u64::from(movie.get_year())).sum()
-    }
-}
-
-/// Reads packed rows, and unpacks only the fields that it needs. The scan reads plain rows.
-struct PackedView<'s> {
-    state: &'s State,
-    movies: TypedTable<movie::Owned, u32>,
-    years: TableReader<movie::Owned, u32>,
-    titles: TableReader<movie::Owned, u32>,
-    by_title: &'s Index,
-}
-
-impl<'s> PackedView<'s> {
-    fn new(consumer: &Consumer, state: &'s State) -> Result<Self> {
-        let movies = consumer.table::<movie::Owned, u32>()?;
-        let (years, titles) = (movies.reader().only(["year"])?, movies.reader().only(["title"])?);
-        Ok(Self { state, movies, years, titles, by_title: state.index(INDEX).context("there is no index")? })
-    }
-}
-
-impl Reader for PackedView<'_> {
-    #[inline(always)]
-    fn year(&mut self, id: u32) -> u16 {
-        self.years.get(self.state, id).expect("the key exists").get_year()
-    }
-
-    fn years(&mut self, ids: &[u32]) -> u64 {
-        let mut sum = 0;
-        self.years.get_many(self.state, ids.iter().copied(), |movie| {
-            sum += u64::from(movie.expect("the key exists").get_year());
-        });
-        sum
-    }
-
-    fn title(&mut self, id: u32) -> u8 {
-        let movie = self.titles.get(self.state, id).expect("the key exists");
-        last_byte(movie.get_title().expect("each movie has a title").as_bytes())
-    }
-
-    fn year_by_title(&mut self, title: &str) -> u16 {
-        let row = self.by_title.get(&[IndexValue::Text(title)]).expect("a title is a text");
-        self.years.read(row.expect("the title exists")).get_year()
-    }
-
     fn years_from(&mut self, _: &str) -> Option<u64> {
         None
     }
 
     fn all_years(&mut self) -> u64 {
         self.movies.iter(self.state).map(|movie| u64::from(movie.get_year())).sum()
+    }
+}
+
+#[derive(Record)]
+#[hollowcast(name = "Movie")]
+struct Year {
+    year: u16,
+}
+
+#[derive(Record)]
+#[hollowcast(name = "Movie")]
+struct Title {
+    title: String,
+}
+
+#[derive(Record)]
+#[hollowcast(name = "Movie")]
+struct Hashed {
+    #[hollowcast(index)]
+    title: String,
+    year: u16,
+}
+
+#[derive(Record)]
+#[hollowcast(name = "Movie")]
+struct Sorted {
+    #[hollowcast(sorted)]
+    title: String,
+    year: u16,
+}
+
+/// Reads packed rows as the guide for Rust teaches: into small structs that own their fields.
+struct Structs<'s> {
+    state: &'s State,
+    is_sorted: bool,
+}
+
+const FITS: &str = "the struct fits the movies";
+
+impl Reader for Structs<'_> {
+    #[inline(always)]
+    fn year(&mut self, id: u32) -> u16 {
+        self.state.get::<Year>(id).expect(FITS).expect("the key exists").year
+    }
+
+    fn years(&mut self, ids: &[u32]) -> u64 {
+        let movies = self.state.get_many::<Year>(ids.iter().copied()).expect(FITS);
+        movies.into_iter().map(|movie| u64::from(movie.expect("the key exists").year)).sum()
+    }
+
+    fn title(&mut self, id: u32) -> u8 {
+        last_byte(self.state.get::<Title>(id).expect(FITS).expect("the key exists").title.as_bytes())
+    }
+
+    fn year_by_title(&mut self, title: &str) -> u16 {
+        match self.is_sorted {
+            true => self.state.find(Sorted::TITLE, title).expect(FITS)[0].year,
+            false => self.state.find(Hashed::TITLE, title).expect(FITS)[0].year,
+        }
+    }
+
+    fn years_from(&mut self, title: &str) -> Option<u64> {
+        let movies = self.is_sorted.then(|| self.state.range(Sorted::TITLE, title..).expect(FITS))?;
+        Some(movies.take(RANGE).map(|movie| u64::from(movie.expect(FITS).year)).sum())
+    }
+
+    fn all_years(&mut self) -> u64 {
+        self.state.all::<Year>().expect(FITS).map(|movie| u64::from(movie.expect(FITS).year)).sum()
     }
 }

@@ -93,11 +93,6 @@ impl Program for Java {
         }
     }
 
-    /// The others work on a heap whose pages the JVM has touched at its start.
-    fn shows_new_pages(&self) -> bool {
-        matches!(self.library, Library::Sparkey)
-    }
-
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
         self.folder = folder.to_owned();
         let input = [text(&folder.to_string_lossy()), list(movies, packed::with_key)];

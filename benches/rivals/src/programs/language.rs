@@ -1,4 +1,4 @@
-//! Hollowcast's reader for another language. It follows the dataset of the first column, and takes its own times.
+//! Hollowcast's reader for another language. It follows the dataset of its form, and takes its own times.
 //!
 //! Its process gets the dataset as its argument, and prints its version when it has packed its rows, if it packs them. Then it answers lines:
 //!
@@ -20,6 +20,7 @@ use hollowcast_measure::generator::Movie;
 use super::process::Process;
 use super::{hollowcast, jvm};
 use crate::figure::Figure;
+use crate::form::Form;
 use crate::program::{Answer, Column, Program};
 use crate::workload::{Changes, Question, Questions};
 
@@ -76,13 +77,13 @@ pub(crate) fn java_with_reader(folder: &Path, source: &Path, jars: &[&Path], cla
 
 pub(super) struct Follower {
     language: Language,
-    is_packed: bool,
+    form: Form,
     process: Option<Process>,
 }
 
 impl Follower {
-    pub(super) fn new(language: Language, is_packed: bool) -> Self {
-        Self { language, is_packed, process: None }
+    pub(super) fn new(language: Language, form: Form) -> Self {
+        Self { language, form, process: None }
     }
 
     fn call<const N: usize>(&mut self, line: &str) -> Result<[u64; N]> {
@@ -112,8 +113,10 @@ impl Program for Follower {
     fn begin(&mut self, folder: &Path, _: &[Movie], _: &mut Column) -> Result<()> {
         self.process = None;
         let (mut command, needed) = self.language.command(folder)?;
-        command.arg(hollowcast::dataset_beside(folder)).env("HOLLOWCAST_STATE_DIR", folder.join("consumer"));
-        command.env("HOLLOWCAST_PACKED", self.is_packed.to_string());
+        command
+            .arg(hollowcast::dataset_beside(folder, self.form))
+            .env("HOLLOWCAST_STATE_DIR", folder.join("consumer"));
+        command.env("HOLLOWCAST_PACKED", self.form.is_packed().to_string());
         command.env_remove("HOLLOWCAST_AGENT").env_remove("HOLLOWCAST_BUS");
         self.process = Some(Process::start(&mut command, needed)?);
         self.call("").map(|[_version]| ())

@@ -18,6 +18,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 
 use self::hollowcast::Hollowcast;
+use crate::command_line::BASELINE;
 use crate::form::Form;
 use crate::program::{Downloaded, Program};
 use file::FileInBucket;
@@ -36,7 +37,7 @@ pub(crate) struct Tools {
     /// The built program hollowcast; only movies, network and Node do without it
     #[arg(long, value_name = "PROGRAM")]
     program: Option<PathBuf>,
-    /// Another program hollowcast, such as an older one, as a column of starts, network, deltas, files and releases that the page does not get
+    /// Another program hollowcast, such as an older one, to compare with in starts, network, stream, files and releases; the pages do not get its figures
     #[arg(long, value_name = "PROGRAM")]
     pub(crate) baseline: Option<PathBuf>,
     /// The built addon for Node, which is left out without it
@@ -65,18 +66,35 @@ pub(crate) struct Tools {
     pub(crate) maxmind: Option<PathBuf>,
 }
 
+/// A program `hollowcast` with a form of rows, which has a column in a table.
+#[derive(Clone, Copy)]
+pub(crate) struct Contender<'t> {
+    pub(crate) name: &'static str,
+    pub(crate) program: &'t Path,
+    pub(crate) form: Form,
+}
+
 impl Tools {
     pub(crate) fn program(&self) -> Result<&Path> {
         self.program.as_deref().context("this part needs --program")
     }
 
+    /// Returns the program with each form, and then the baseline with packed rows.
+    pub(crate) fn contenders(&self) -> Result<Vec<Contender<'_>>> {
+        let program = self.program()?;
+        let own = Form::ALL.map(|form| Contender { name: form.name(), program, form });
+        let baseline =
+            self.baseline.as_deref().map(|program| Contender { name: BASELINE, program, form: Form::Packed });
+        Ok(own.into_iter().chain(baseline).collect())
+    }
+
     /// Returns the programs in the order of their columns: `all`, or only those that the readers in other languages are compared with.
     pub(crate) fn rivals(&self, all: bool) -> Result<Vec<Box<dyn Program>>> {
         let mut programs: Vec<Box<dyn Program>> =
-            vec![Box::new(Hollowcast::new(Form::Plain, Order::Hashed)?)];
+            vec![Box::new(Hollowcast::new(Form::Packed, Order::Hashed)?)];
         if all {
-            programs.push(Box::new(Hollowcast::new(Form::Plain, Order::Sorted)?));
-            programs.push(Box::new(Hollowcast::new(Form::Packed, Order::Hashed)?));
+            programs.push(Box::new(Hollowcast::new(Form::Packed, Order::Sorted)?));
+            programs.push(Box::new(Hollowcast::new(Form::Plain, Order::Hashed)?));
         }
         if let Some(jar) = &self.hollow {
             programs.push(Box::new(Java::start(Library::Hollow, jar, &[])?));
@@ -93,13 +111,14 @@ impl Tools {
         Ok(programs)
     }
 
-    /// Returns the rivals that can start from a bucket.
-    pub(crate) fn downloaded(&self) -> Result<Vec<Box<dyn Downloaded>>> {
-        let mut programs: Vec<Box<dyn Downloaded>> = vec![
-            Box::new(FileInBucket::<sqlite::Sqlite>::new()),
-            Box::new(FileInBucket::<lmdb::Lmdb>::new()),
-            Box::new(FileInBucket::<rkyv::Rkyv>::new()),
-        ];
+    /// Returns the rivals that can start from a bucket: `all`, or only the first, which is `SQLite`.
+    pub(crate) fn downloaded(&self, all: bool) -> Result<Vec<Box<dyn Downloaded>>> {
+        let mut programs: Vec<Box<dyn Downloaded>> = vec![Box::new(FileInBucket::<sqlite::Sqlite>::new())];
+        if !all {
+            return Ok(programs);
+        }
+        programs.push(Box::new(FileInBucket::<lmdb::Lmdb>::new()));
+        programs.push(Box::new(FileInBucket::<rkyv::Rkyv>::new()));
         if let Some(folder) = &self.sparkey {
             programs.push(Box::new(Java::start(Library::Sparkey, &folder.join("*"), &[])?));
         }
@@ -129,11 +148,11 @@ impl Tools {
         Ok(Box::new(Java::start(Library::Hollow, jar, &[])?))
     }
 
-    /// Returns the readers in Go and Java, each first with plain rows and then with packed ones.
+    /// Returns the readers in Go and Java, each first with packed rows and then with plain ones.
     pub(crate) fn forms(&self) -> Result<Vec<Box<dyn Program>>> {
         let agent = self.program()?.to_owned();
         let languages = [Language::Go { agent: agent.clone() }, Language::Java { agent }];
-        let forms = |language: Language| [false, true].map(|packed| Follower::new(language.clone(), packed));
+        let forms = |language: Language| Form::ALL.map(|form| Follower::new(language.clone(), form));
         Ok(languages.into_iter().flat_map(forms).map(|follower| Box::new(follower) as _).collect())
     }
 
@@ -147,7 +166,7 @@ impl Tools {
         languages
             .into_iter()
             .flatten()
-            .map(|language| Box::new(Follower::new(language, false)) as _)
+            .map(|language| Box::new(Follower::new(language, Form::Packed)) as _)
             .collect()
     }
 }

@@ -8,7 +8,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use hollowcast_processes::{Process, Ready, Signal, free_address};
+use hollowcast_processes::{Process, Ready, free_address};
 use serde_json::Value;
 
 use crate::cost::{self, Times};
@@ -25,7 +25,7 @@ pub(super) struct Host<'p> {
     pub(super) dataset: PathBuf,
 }
 
-/// A lookup, which only succeeds in the awaited version.
+/// The lookup that ends a start.
 pub(super) struct Lookup {
     pub(super) type_name: &'static str,
     /// The field of the server's hash index.
@@ -44,15 +44,13 @@ pub(super) struct Server {
 
 impl Server {
     /// Starts a server with an empty state directory, and returns the times until `lookup` succeeded.
-    ///
-    /// With `polls_often`, it looks for new versions all the time.
-    pub(super) fn start(host: &Host<'_>, lookup: &Lookup, polls_often: bool) -> Result<(Self, Times)> {
+    pub(super) fn start(host: &Host<'_>, lookup: &Lookup) -> Result<Times> {
         let dataset = host.dataset.file_name().context("the dataset has no name")?.display().to_string();
         let (folder, address, mut command) =
             (tempfile::tempdir()?, free_address(), Command::new(absolute(host.program)?));
         command.arg("serve").arg(absolute(&host.dataset)?).args(["--state-dir", "state", "--name", ""]);
-        command.args(["--listen", &address.to_string(), "--poll", if polls_often { "20ms" } else { "1h" }]);
-        command.arg(format!("--packed={}", host.form == Form::Packed)).env_remove("HOLLOWCAST_BUS");
+        command.args(["--listen", &address.to_string(), "--poll", "1h"]);
+        command.arg(format!("--packed={}", host.form.is_packed())).env_remove("HOLLOWCAST_BUS");
         if let Some(field) = &lookup.indexed {
             command.env("HOLLOWCAST_INDEXES_HASH", format!("{dataset}/{}/{field}", lookup.type_name));
         }
@@ -61,22 +59,7 @@ impl Server {
         let (mut server, begun) = (Self { process, address, connection: None, dataset }, Instant::now());
         server.process.spawn()?;
         server.wait_for(lookup)?;
-        let times = Times { elapsed: begun.elapsed(), cpu: server.cpu_time() };
-        Ok((server, times))
-    }
-
-    /// Stops the server once it is idle, so that it sees no new version before its turn.
-    pub(super) fn pause(&self) -> Result<()> {
-        cost::wait_until_idle(|| self.cpu_time(), || Ok(false))?;
-        self.process.signal(Signal::STOP)
-    }
-
-    /// Lets a paused server go on, and returns the times until `lookup` succeeded.
-    pub(super) fn refresh(&mut self, lookup: &Lookup) -> Result<Times> {
-        let (cpu_before, begun) = (self.cpu_time(), Instant::now());
-        self.process.signal(Signal::CONT)?;
-        self.wait_for(lookup)?;
-        Ok(Times { elapsed: begun.elapsed(), cpu: self.cpu_time().saturating_sub(cpu_before) })
+        Ok(Times { elapsed: begun.elapsed(), cpu: server.cpu_time() })
     }
 
     /// Returns zero where the system does not tell it.

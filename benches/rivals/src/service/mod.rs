@@ -1,22 +1,28 @@
 //! Looks up movies in `hollowcast serve` and in Redis. One minimal client speaks to both, so no client library is measured.
 
+pub(crate) mod latency;
+
+use std::collections::HashSet;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::path::absolute;
+use std::path::{Path, PathBuf, absolute};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use hollowcast_measure::dataset::Setup;
+use hollowcast::{Dataset, Operator, Version};
 use hollowcast_measure::generator::{Movie, Stream};
-use hollowcast_measure::report::{Samples, digits};
 use hollowcast_processes::{Process, Ready, folder_of, free_address};
 use serde_json::Value;
+use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
+use crate::command_line::CommandLine;
 use crate::cost;
+use crate::form::Form;
+use crate::grid::Grid;
 use crate::programs::Tools;
-use crate::table::{header, line};
+use crate::source::{Source, write_lines};
 use crate::turns::turns;
 
 /// The rows of the table: the label, the keys of a request, the connections, and the records for each request of a round.
@@ -40,37 +46,73 @@ struct Server {
     read: fn(&mut Connection, &mut Vec<u8>) -> Result<()>,
 }
 
-pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32) -> Result<String> {
+/// The movies in both forms, pinned at their first version.
+pub(crate) struct Movies<'t> {
+    program: &'t Path,
+    records: u32,
+    /// The keys that all versions have.
+    lasting_ids: Vec<u32>,
+    folder: TempDir,
+    runtime: Runtime,
+}
+
+impl<'t> Movies<'t> {
+    /// With `has_changes`, it also publishes the versions of [`latency`], so that no producer competes with the server.
+    pub(crate) fn publish(tools: &'t Tools, records: u32, has_changes: bool) -> Result<Self> {
+        eprintln!("publishing movies for the service");
+        let (program, folder, runtime) = (tools.program()?, tempfile::tempdir()?, Runtime::new()?);
+        let source = Source::movies(records, if has_changes { latency::CHANGES } else { 0 });
+        let file = folder.path().join("first.jsonl");
+        write_lines(&file, &source.first)?;
+        for form in Form::ALL {
+            let producer = CommandLine::new(program, &folder.path().join(form.word()));
+            producer.publish_source(&file, &source, form)?;
+            source.changes.iter().try_for_each(|change| producer.publish_changes(change).map(drop))?;
+            runtime.block_on(Operator::new(&Dataset::open(&producer.dataset)?, "rivals").pin(
+                "",
+                Version(1),
+                "",
+            ))?;
+        }
+        let removed = source.changes.iter().flatten().filter(|entry| entry.json.is_none());
+        let removed = removed.map(|entry| entry.key.parse()).collect::<Result<HashSet<u32>, _>>()?;
+        let lasting_ids = (0..records).filter(|id| !removed.contains(id)).collect();
+        Ok(Self { program, records, lasting_ids, folder, runtime })
+    }
+
+    fn dataset(&self, form: Form) -> PathBuf {
+        CommandLine::new(self.program, &self.folder.path().join(form.word())).dataset
+    }
+}
+
+pub(crate) fn measure(movies: &Movies<'_>, rounds: u32) -> Result<Grid> {
     eprintln!("filling the service and Redis");
-    let (runtime, mut random) = (Runtime::new()?, Stream::new(7));
-    let servers = [Server::hollowcast(&runtime, tools, records)?, Server::redis(&runtime)?];
-    copy_records(&servers, records)?;
-    let log = servers[1].process.log()?;
+    let (records, mut random) = (movies.records, Stream::new(7));
+    let [packed, plain] = Form::ALL.map(|form| Server::hollowcast(movies, form));
+    let servers = [packed?, plain?, Server::redis(&movies.runtime)?];
+    copy_records(&servers[0], &servers[2], records)?;
+    let log = servers[2].process.log()?;
     let release = log.split_once("version=").and_then(|(_, rest)| rest.split(',').next());
     let redis = format!("Redis {}", release.context("Redis has not logged its version")?);
-    let mut table = header(&["hollowcast serve", &redis, "ratio"]);
+    let mut grid = Grid::new(&["hollowcast serve", Form::Plain.name(), &redis], 2);
     for (label, keys, connections, records_per_request) in LOADS {
         eprintln!("measuring the {label}");
-        let (requests, mut samples) = ((records / records_per_request) as usize, <[Samples; 2]>::default());
+        let requests = (records / records_per_request) as usize;
         for round in 0..rounds {
             let ids: Vec<_> = (0..requests * keys).map(|_| random.below(records.into()) as u32).collect();
-            for at in turns(2, round, 2) {
-                let (server, samples) = (&servers[at], &mut samples[at]);
-                let (elapsed, cpu) = server.ask(&ids, keys, connections)?;
-                let time = if connections == 1 { Some(elapsed) } else { cpu };
-                samples.push(time.map_or(f64::NAN, |time| 1e6 * time.as_secs_f64() / requests as f64));
+            for at in turns(servers.len(), round, rounds) {
+                let (elapsed, cpu) = servers[at].ask(&ids, keys, connections)?;
+                if let Some(time) = if connections == 1 { Some(elapsed) } else { cpu } {
+                    grid.add(label, at, 1e6 * time.as_secs_f64() / requests as f64);
+                }
             }
         }
-        let [own, rival] = samples.map(|samples| samples.median());
-        if !own.is_nan() {
-            table += &line(label, [own, rival, own / rival].map(digits).into());
-        }
     }
-    Ok(table)
+    Ok(grid)
 }
 
 /// Stores the JSON of each movie in Redis, so that both servers send the same records.
-fn copy_records([service, redis]: &[Server; 2], records: u32) -> Result<()> {
+fn copy_records(service: &Server, redis: &Server, records: u32) -> Result<()> {
     let (mut from, mut to) = (service.connect()?, redis.connect()?);
     for ids in (0..records).collect::<Vec<_>>().chunks(100) {
         let mut body = Vec::new();
@@ -85,22 +127,22 @@ fn copy_records([service, redis]: &[Server; 2], records: u32) -> Result<()> {
 }
 
 impl Server {
-    fn hollowcast(runtime: &Runtime, tools: &Tools, records: u32) -> Result<Self> {
-        let (folder, address) = (tempfile::tempdir()?, free_address());
-        let setup = Setup::<Movie>::with(records, folder.path(), |producer| producer.packed_snapshots(true));
-        let mut setup = runtime.block_on(setup)?;
-        runtime.block_on(setup.full())?;
-        runtime.block_on(setup.producer.stop());
-        let mut command = Command::new(absolute(tools.program()?)?);
-        command.args(["serve", "./store/movies", "--state-dir", "state", "--listen", &address.to_string()]);
-        command.env_remove("HOLLOWCAST_BUS");
+    /// Returns a server that has finished the background work of its start.
+    fn hollowcast(movies: &Movies<'_>, form: Form) -> Result<Self> {
+        let (folder, address, runtime) = (tempfile::tempdir()?, free_address(), &movies.runtime);
+        let mut command = Command::new(absolute(movies.program)?);
+        command.arg("serve").arg(absolute(movies.dataset(form))?);
+        command.args(["--state-dir", "state", "--poll", "100ms", "--listen", &address.to_string()]);
+        command.env_remove("HOLLOWCAST_BUS").env_remove("HOLLOWCAST_PACKED");
         let ready = Ready::Answers(format!("http://{address}/readyz"));
         let process = runtime.block_on(Process::start("hollowcast serve", folder, command, ready))?;
         let request = |ids: &[u32]| match ids {
-            [id] => format!("GET /api/movies/Movie/{id} HTTP/1.1\r\nHost: localhost\r\n\r\n"),
+            [id] => format!("GET /api/dataset/Record/{id} HTTP/1.1\r\nHost: localhost\r\n\r\n"),
             _ => http_post(ids),
         };
-        Ok(Self { process, address, request, read: read_http })
+        let server = Self { process, address, request, read: read_http };
+        cost::wait_until_idle(|| server.cpu_time().unwrap_or_default(), || Ok(false))?;
+        Ok(server)
     }
 
     fn redis(runtime: &Runtime) -> Result<Self> {
@@ -126,6 +168,10 @@ impl Server {
         Ok(Self { process, address, request, read: read_redis })
     }
 
+    fn cpu_time(&self) -> Option<Duration> {
+        cost::cpu_time_of(self.process.id()?.as_raw_nonzero().get())
+    }
+
     fn connect(&self) -> Result<Connection> {
         let stream = TcpStream::connect(self.address)?;
         stream.set_nodelay(true)?;
@@ -140,8 +186,7 @@ impl Server {
         // Filled once, so that the requests do not wait for new pages.
         let mut answers = vec![1; 512 * ids.len()];
         answers.clear();
-        let cpu_time = || cost::cpu_time_of(self.process.id()?.as_raw_nonzero().get());
-        let (cpu_before, begun) = (cpu_time(), Instant::now());
+        let (cpu_before, begun) = (self.cpu_time(), Instant::now());
         for at in 0..requests.len() + connections {
             let connection = &mut pool[at % connections];
             if at >= connections {
@@ -151,8 +196,10 @@ impl Server {
                 connection.get_mut().write_all(request.as_bytes())?;
             }
         }
-        let times =
-            (begun.elapsed(), cpu_time().zip(cpu_before).map(|(after, before)| after.saturating_sub(before)));
+        let times = (
+            begun.elapsed(),
+            self.cpu_time().zip(cpu_before).map(|(after, before)| after.saturating_sub(before)),
+        );
         let mut rest = str::from_utf8(&answers)?;
         for id in ids {
             (_, rest) = rest
@@ -165,7 +212,7 @@ impl Server {
 
 fn http_post(ids: &[u32]) -> String {
     let body = ids.iter().map(u32::to_string).collect::<Value>().to_string();
-    let head = "POST /api/movies/Movie HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json";
+    let head = "POST /api/dataset/Record HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json";
     format!("{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len())
 }
 
