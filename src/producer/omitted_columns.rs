@@ -149,7 +149,7 @@ fn finding(schema: &Schema, type_name: &str, column: &str, path: &ColumnPath) ->
     let option = if schema.types().len() > 1 { format!("{type_name}={column}") } else { column.to_owned() };
     Finding::new(format!(
         "the dataset omits the column {} of {type_name}, but the records have {}; remove it from the records or \
-         their source, or to end the omission, run `hollowcast publish` once with a file and {}",
+         their source, or to end the omission, run `hollowcast publish` once with a file, and this time {}",
         escaped(column),
         escaped(path.column()),
         command_line(&Advice::Include(option))

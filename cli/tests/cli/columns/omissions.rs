@@ -93,7 +93,7 @@ fn an_edit_gives_an_omitted_column_no_new_value() {
     let all = "id,price,cost\n1,5,3\n";
     let sandbox = dataset("1.csv", all, &[]);
     sandbox.publish("1.csv", all, &["--omit=cost", "--allow-missing"]).succeeds();
-    sandbox.run("set", &["1", "cost=4"]).fails(3, &["omits the column cost of Item", "--include cost"]);
+    sandbox.run("set", &["1", "cost=4"]).fails(3, &["omits the column cost of Item", "pass --include cost"]);
     sandbox.run("rollback", &["1"]).succeeds();
     sandbox.run("set", &["1", "price=6"]).succeeds();
     sandbox.run("set", &["1", "cost=4"]).fails(3, &["omits the column cost of Item"]);

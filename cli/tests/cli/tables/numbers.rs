@@ -21,6 +21,14 @@ fn points_between_thousands_are_not_decimal_points() {
 }
 
 #[test]
+fn the_note_on_a_decimal_comma_says_that_a_published_column_keeps_its_type() {
+    let content = "id,price\nA,\"1.200,50\"\n";
+    let (sandbox, result) = first("1.csv", content, &[]);
+    result.fails(0, &["--decimal-comma", "already published as Text keeps its type"]);
+    is_unchanged(publish(&sandbox, "2.csv", content, &["--decimal-comma"]));
+}
+
+#[test]
 fn a_comma_before_three_digits_may_separate_thousands() {
     for (cell, is_ambiguous) in [("1,250", true), ("1,25", false)] {
         let result = publish(&dataset("id,a\n1,7\n"), "2.csv", format!("id,a\n1,\"{cell}\"\n"), &[]);

@@ -130,6 +130,18 @@ impl Cells<'_> {
         }
     }
 
+    /// Completes a note that advises separators for a new column of strings, because they do not affect a published
+    /// Text field.
+    pub(super) fn with_kept_type(&self, note: Message) -> Message {
+        let is_text =
+            self.column.kind.is_none() && (self.seen.shape.text.seen() || self.header.has_semicolons());
+        if is_text && note.advice().any(|it| matches!(it, Advice::DecimalComma | Advice::Thousands)) {
+            note + "; a column that is already published as Text keeps its type"
+        } else {
+            note
+        }
+    }
+
     /// Warns of cells that a column of floats changes if they are codes.
     fn note_on_codes(&self) -> Option<Message> {
         let Self { column: Column { name, .. }, seen, .. } = self;

@@ -201,7 +201,7 @@ impl Remarks {
             let is_null = |advice: &Advice| matches!(advice, Advice::NullWord(_));
             let on_null = cells.note_on_null_text().filter(|_| !advice().any(is_null));
             let readings = advice().filter(|advice| !is_null(advice)).count();
-            match on_type {
+            match on_type.map(|note| cells.with_kept_type(note)) {
                 Some(note) if readings > 1 => self.doubt("type", &column.name, note),
                 Some(note) => self.note("type", &column.name, note),
                 None => {}
