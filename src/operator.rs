@@ -300,7 +300,7 @@ impl Operator {
             Ok(None) => {}
             Ok(Some(found)) => (self.warn)(&found.to_string()),
             Err(error) => {
-                (self.warn)(&format!("cannot tell whether version {version} was taken back: {error}"));
+                (self.warn)(&format!("cannot tell whether version {version} was aborted: {error}"));
             }
         }
     }

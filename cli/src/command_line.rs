@@ -24,6 +24,14 @@ fn global<A: Args>() -> Vec<Arg> {
     A::augment_args(clap::Command::new("")).get_arguments().map(|flag| flag.clone().global(true)).collect()
 }
 
+/// Leaves an option out of `-h`, unless its long name is in `common`.
+pub(crate) fn hidden_unless(common: &'static [&'static str]) -> impl Fn(Arg) -> Arg {
+    move |option| {
+        let is_rare = option.get_long().is_some_and(|name| !common.contains(&name));
+        option.hide_short_help(is_rare)
+    }
+}
+
 /// Makes an empty variable for the state directory count as unset, as it does in the libraries.
 pub(crate) fn without_empty_variable(flag: Arg) -> Arg {
     let is_empty = flag.get_env().and_then(std::env::var_os).is_some_and(|value| value.is_empty());

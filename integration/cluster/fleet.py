@@ -171,11 +171,9 @@ def roll_out_too_large(resource: str, edition: str) -> None:
     version = publish(f"too-large-for-{resource}", TOO_LARGE[resource])
 
     def taken_back() -> list[str]:
-        return [
-            line for line in hollowcast(f"rollout status {URL}").splitlines() if f"{version} was taken back" in line
-        ]
+        return [line for line in hollowcast(f"rollout status {URL}").splitlines() if f"{version} was aborted" in line]
 
-    say(until(f"the version that is too large for the {resource} is taken back", taken_back, 420)[0])
+    say(until(f"the version that is too large for the {resource} is aborted", taken_back, 420)[0])
     all_serve(edition)
     deaths = {name: count - before[name] for name, count in restarts().items() if count != before[name]}
     expect(all("canary" in name for name in deaths), "only the canary may have died", deaths)

@@ -121,7 +121,9 @@ impl Consumer {
             HoldReason::Pinned => ("pinned it", "release it with `hollowcast unpin`"),
             HoldReason::HeldBack => ("held a newer version back", "release it with `hollowcast unpin`"),
             HoldReason::Halted => ("halted a rollout", "see `hollowcast rollout status`"),
-            HoldReason::TakenBack => ("took a newer version back", "see `hollowcast rollout status`"),
+            HoldReason::TakenBack => {
+                ("aborted the rollout of a newer version", "see `hollowcast rollout status`")
+            }
         };
         let why = if hold.why.is_empty() { String::new() } else { format!(" ({})", hold.why) };
         Some(format!("{} {deed}{why}; {remedy}", hold.by))

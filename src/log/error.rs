@@ -264,7 +264,7 @@ impl RolloutError {
             }
             Self::TakenBack(version) => {
                 let facts = format!(
-                    "version {version} was taken back; publish a better one, try the newest version with \
+                    "version {version} was aborted; publish a corrected version, try the newest version with \
                      `hollowcast rollout start`, or "
                 );
                 Message::new(facts) + Advice::UnpinNow + " to give it to everyone"

@@ -76,7 +76,7 @@ pub(super) fn refusal_of_unpin(found: TakenBack, ring: &str, tail: &LogEntry) ->
 
 fn refusal_of_waiting(bad: Version, ring: &str, tail: &LogEntry) -> Error {
     let facts = format!(
-        "version {} was already waiting when version {bad} was taken back, so it may give consumers the same bad records; ",
+        "version {} was already waiting when version {bad} was aborted, so it may give consumers the same bad records; ",
         tail.latest_version()
     );
     Error::from(LogError::from(RolloutError::TakenBack(bad)))

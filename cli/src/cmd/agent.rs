@@ -31,9 +31,9 @@ const LONGEST_STOP: Duration = Duration::from_secs(120);
 
 /// Follow datasets for programs in other languages, which map them from the state directory
 ///
-/// The library starts an agent of its own, so this command is needed only for a sidecar or for one agent per
-/// host. It listens on the socket agent.sock in the state directory; programs find it by the variable
-/// `HOLLOWCAST_AGENT`. Whoever can open the socket can read the listed datasets.
+/// The library starts an agent of its own, so this command is needed only for a sidecar or for one agent per host. It
+/// listens on the socket agent.sock in the state directory; programs find it by the variable `HOLLOWCAST_AGENT`. Anyone
+/// who can open the socket can read the listed datasets.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast agent s3://bucket/airports s3://bucket/prices --state-dir /var/cache/hollowcast

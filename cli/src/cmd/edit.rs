@@ -7,14 +7,19 @@ use hollowcast_records::publication::{Content, Edit, InputOptions, Records};
 
 use super::publish::{VersionArgs, name_and_value};
 use crate::arguments::{Common, DatasetUrl};
+use crate::command_line::hidden_unless;
 use crate::exit::NotFound;
 use crate::session::table_of;
 
+/// The options that `-h` shows.
+const COMMON_OPTIONS: &[&str] = &["type", "message", "tag", "dry-run", "wait", "hold-back", "plan", "now"];
+
 /// Change fields of a record, as a new version
 ///
-/// All other fields keep their values. The record must exist; `publish --upsert` adds records. The command is refused while a service holds the dataset.
+/// All other fields keep their values. The record must exist; `publish --upsert` adds records. The command is refused
+/// while a producer service is running for the dataset.
 #[derive(Args, Debug)]
-#[command(after_help = "Examples:
+#[command(mut_args = hidden_unless(COMMON_OPTIONS), after_help = "Examples:
   hollowcast set ./data/airports EDDF 'name=Frankfurt am Main' elevation=364 --message surveyed
   hollowcast set ./data/airports EDDF iata=null
   hollowcast set ./data/movies 1 released.year=1972 'cast=[\"Natalya Bondarchuk\"]'")]
@@ -34,10 +39,10 @@ pub struct Set {
 
 /// Remove records by key, as a new version
 ///
-/// If a key is missing, nothing is removed and the exit status is 4. `publish --delete` reads keys from a file and ignores missing ones. The command is
-/// refused while a service holds the dataset.
+/// If a key is missing, nothing is removed and the exit status is 4. `publish --delete` reads keys from a file and
+/// ignores missing ones. The command is refused while a producer service is running for the dataset.
 #[derive(Args, Debug)]
-#[command(after_help = "Examples:
+#[command(mut_args = hidden_unless(COMMON_OPTIONS), after_help = "Examples:
   hollowcast delete ./data/airports EDDT EDDI --message closed
   hollowcast delete ./data/shop Bonn,2026-03-04 --type Sale")]
 pub struct Delete {

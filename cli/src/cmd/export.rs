@@ -53,7 +53,7 @@ pub struct Export {
     /// Begin CSV with a byte order mark, by which Excel recognises UTF-8
     #[arg(long)]
     bom: bool,
-    /// Write CSV that is safe to open in a spreadsheet: a text that begins with =, +, - or @ gets a ' in front
+    /// Write CSV that is safe to open in a spreadsheet: a string that begins with =, +, - or @ gets a ' in front
     #[arg(long)]
     spreadsheet: bool,
     /// Write to a file NAME.FORMAT, or to a folder; the folder gets a file TYPE.FORMAT for each type, and is created if it does not exist

@@ -25,7 +25,8 @@ const BATCH: usize = 1 << 14;
 
 /// Print the records that match all filters, as JSON lines
 ///
-/// Records come in the order of their keys. It is no error if none matches, except with --containing, whose exit status is then 4.
+/// Records come in the order of their keys. Finding no match is not an error. With --containing, however, the exit
+/// status is then 4.
 #[derive(Args, Debug)]
 #[command(after_help = "Filters:
   country=IS  country!=IS   has this value, or does not

@@ -14,14 +14,16 @@ use crate::describe::mirrors::warn_if_stopped;
 use crate::exit;
 use crate::output::{counted, message, print_json, print_table};
 
-/// List the named consumers, the stuck ones first; each has its version, its ring, the age of its report and its last error
+/// List the named consumers, with stuck consumers first; shows the version, ring, report age and last error of each
 ///
-/// A consumer is stuck if it has "trouble" with its target (it refused the version, crashed on it or reported a problem), is "silent" for one and a half
-/// report intervals, is "failing" to refresh, or stays "behind" its target. Consumers report every five minutes, and at once for trouble or a version
-/// that is being rolled out. If they have the variable `HOLLOWCAST_FLEET`, this command needs it too.
+/// A consumer is stuck if it has "trouble" with its target (it refused the version, crashed on it or reported a
+/// problem), is "silent" for one and a half report intervals, is "failing" to refresh, or stays "behind" its target.
+/// Consumers report every five minutes, and immediately after an error or when they load a version that is being rolled
+/// out. If your consumers set `HOLLOWCAST_FLEET`, set it for this command too.
 ///
-/// With --json, the output is an array of `{"name", "host", "ring", "place", "version", "target", "age_seconds", "stuck", "last_error",
-/// "checks_signatures"}`. The last is null for a consumer of a release before 0.2.0. The table shows it if the dataset is signed.
+/// With --json, the output is an array of `{"name", "host", "ring", "place", "version", "target", "age_seconds",
+/// "stuck", "last_error", "checks_signatures"}`. The last field is null for consumers older than release 0.2.0. The
+/// table shows that field if the dataset is signed.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast fleet ./data/airports
@@ -70,7 +72,7 @@ impl Fleet {
             }
             if listed.iter().any(|each| each.stuck.is_none() && each.report.version != each.target) {
                 message(
-                    "VERSION is that of the last report, which is AGE old; a consumer may have reached its target since",
+                    "VERSION comes from each consumer's last report, so a consumer may have reached its target since then",
                 );
             }
         }
@@ -80,7 +82,7 @@ impl Fleet {
         }
         if survey.is_by_own_clock {
             message(
-                "ages go by the clock of this host, because reading the store's needs the right to write fleet/time",
+                "ages are based on this host's clock, because reading the store's clock needs permission to write fleet/time",
             );
         }
         Ok(exit::DONE)
@@ -89,7 +91,7 @@ impl Fleet {
 
 fn summary(survey: &Survey) -> String {
     if survey.consumers.is_empty() {
-        return "no consumer has reported: it needs a name (`watch --name`, `ConsumerBuilder::name`) and the right to write to fleet/, and must be running".to_owned();
+        return "no consumer has reported: it needs a name (`watch --name`, `ConsumerBuilder::name`) and permission to write to fleet/, and must be running".to_owned();
     }
     let versions = survey.versions().into_iter().rev().map(|(version, count)| match version.is_none() {
         true => format!("{count} without a version"),

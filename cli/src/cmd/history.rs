@@ -18,13 +18,14 @@ use crate::session::{memory, table_of};
 use hollowcast_records::Field;
 use hollowcast_records::ingest::KeyParser;
 
-/// Print the changes of a record in the kept versions, newest first
+/// Print the changes to a record in the retained versions, newest first
 ///
-/// Shows the record for a version that added or removed it, and the changed fields with both values for a version that changed it. The last entry is the
-/// version that added the record, or `oldest` if the record is older than the kept versions.
+/// Shows the record for a version that added or removed it, and the changed fields with both values for a version that
+/// changed it. The last entry is the version that added the record, or `oldest` if the record is older than the
+/// retained versions.
 ///
-/// Only the parts of the deltas that can contain the key are fetched. If no kept version has the record, this is reported on standard error, and the exit
-/// status is 4.
+/// Only the parts of the deltas that can contain the key are fetched. If no retained version has the record, this is
+/// reported on standard error, and the exit status is 4.
 ///
 /// With --json, each version is a line: {"version", "time", "writer", "message", "change": "added", "removed" or "oldest", "record"}, or the same with
 /// "change": "changed", "fields": [{"field", "from", "to"}].

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::describe::authors::{changes_json, changes_text};
-use crate::describe::holds::{DEFAULT_RING, hold_json, reason_name, rings_json};
+use crate::describe::holds::{DEFAULT_RING, hold_json, reason_text, rings_json};
 use crate::describe::listing::{Listed, Listing};
 use crate::describe::mirrors::warn_if_stopped;
 use crate::describe::rollouts::{holding_rollout, plan_json, plan_text, rollout_json};
@@ -217,7 +217,7 @@ impl Row<'_> {
             let note = format!(
                 "version {} {} in {}",
                 rollout.version.version,
-                rollout.state,
+                rollout.state.text(),
                 ring_label(&rollout.stage().ring)
             );
             notes.push(with_reason(
@@ -230,8 +230,8 @@ impl Row<'_> {
                 continue;
             };
             let note = match target.ring.as_str() {
-                DEFAULT_RING => reason_name(hold.reason).to_owned(),
-                ring => format!("{ring} {} at {}", reason_name(hold.reason), target.version()),
+                DEFAULT_RING => reason_text(hold.reason).to_owned(),
+                ring => format!("{ring} {} at {}", reason_text(hold.reason), target.version()),
             };
             notes.push(with_reason(note, &hold.why));
         }

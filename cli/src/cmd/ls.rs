@@ -13,7 +13,7 @@ use hollowcast::log::LogEntry;
 use serde_json::{Map, Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
-use crate::describe::holds::{held_elsewhere, held_elsewhere_json, reason_name};
+use crate::describe::holds::{held_elsewhere, held_elsewhere_json, reason_text};
 use crate::describe::mirrors::warn_if_stopped;
 use crate::describe::rollouts::holding_rollout;
 use crate::exit;
@@ -104,7 +104,7 @@ impl<'d> Listed<'d> {
         let rollout = holding_rollout(&self.entry).map(ToString::to_string);
         let holds = held_elsewhere(&self.entry).filter(|(_, hold)| !hold.reason.is_of_rollout()).map(
             |(target, hold)| {
-                format!("{} {} at {}", target.ring, reason_name(hold.reason), target.version())
+                format!("{} {} at {}", target.ring, reason_text(hold.reason), target.version())
                     .trim_start()
                     .to_owned()
             },

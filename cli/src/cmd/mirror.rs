@@ -32,8 +32,9 @@ const CONCURRENT_DATASETS: usize = 8;
 
 /// Copy a dataset to another store, for a CDN or disaster recovery
 ///
-/// The mirror has the same bytes as its source, and is a whole dataset at each moment. With a trust file, only what is signed is copied. Writers refuse
-/// a mirror until it is promoted. A mirror deletes what its source deletes, so it is no backup.
+/// The mirror has the same bytes as its source, and is a complete dataset at all times. With a trust file, only what is
+/// signed is copied. Writers refuse a mirror until it is promoted. A mirror deletes whatever its source deletes, so it
+/// is not a backup.
 ///
 /// The page docs/mirrors.md in the repository has the steps for the loss of a region.
 #[derive(Args, Debug)]
@@ -62,7 +63,8 @@ pub(crate) struct MirrorVerb {
     #[cfg(feature = "services")]
     #[arg(long, value_name = "ADDRESS", requires = "follow")]
     listen: Option<std::net::SocketAddr>,
-    /// Take the source as it is now: behind, forked or another dataset. The mirror loses what the source lacks
+    /// Accept the source as it is now: even if it is behind, has forked, or is a different dataset. The mirror loses
+    /// what the source lacks
     #[arg(long, conflicts_with = "promote")]
     accept_replaced: bool,
     /// Like --store-option, but only for the source

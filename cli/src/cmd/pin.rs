@@ -20,12 +20,13 @@ use crate::session::{explained, operator};
 
 /// Hold all consumers, or one ring, at a version
 ///
-/// Consumers move to the version at once, also to an older one, and stay there until `unpin`. Versions that are published in the meantime
-/// are not visible to them. Without --ring, the pin ends a rollout, and holds all rings that have no pin of their own. Rollouts leave a pinned ring alone.
+/// Consumers move to the version immediately, even if it is older, and stay there until you run `unpin`. Versions that
+/// are published in the meantime are not visible to them. Without --ring, the pin ends a rollout, and holds all rings
+/// that have no pin of their own. Rollouts leave a pinned ring alone.
 ///
 /// `previous` is the version that everyone had before the latest release; it is refused while everyone is pinned at an
-/// older one. A version that was taken back can only be pinned by its number. Times
-/// are UTC unless they have a time zone, and must not be in the future.
+/// older version. To pin an aborted version, give its number. Times are UTC unless they have a time zone, and must not
+/// be in the future.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast pin ./data/airports previous
@@ -39,7 +40,7 @@ pub struct Pin {
     dataset: DatasetUrl,
     /// The version: `previous`, a number, `latest` or a time
     version: VersionName,
-    /// Hold only this ring: a name, or a share of the hosts such as 10%
+    /// Hold only this ring: a name, or a percentage of the hosts such as 10%
     #[arg(long, value_parser = parse_ring)]
     ring: Option<String>,
     /// Why consumers are held; `log` and `publish` show it
@@ -51,9 +52,10 @@ pub struct Pin {
 ///
 /// Under a policy, this begins a rollout, unless --now is passed. A single ring then joins the other consumers.
 ///
-/// If the newest version was taken back, or has the same records as one that was, only --now releases it.
+/// If the newest version was aborted, or has the same records as an aborted version, only --now releases it.
 ///
-/// It warns if the last publication was refused, or if nothing has been published since the pin went back.
+/// The command warns if the last publication was refused, or if nothing has been published since consumers were pinned
+/// to an older version.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast unpin ./data/airports --message 'prices are correct again'

@@ -24,9 +24,10 @@ use job::{Action, Job};
 
 /// Publish continuously from files, a command, PostgreSQL (CDC) or Kafka
 ///
-/// A source that fails validation is refused, and the newest version stays; by default, that is a source that lacks more than half of the keys. Old versions are deleted.
-/// Start a second instance as a standby: it takes over when the first one ends or fails. Both act as rollout controllers. /metrics, /healthz and /readyz are for monitoring. SIGTERM starts a
-/// graceful shutdown, which waits for the current publication.
+/// A source that fails validation is refused, and the newest version stays; by default, that is a source that lacks
+/// more than half of the keys. Old versions are deleted. Start a second instance as a standby: it takes over when the
+/// first instance stops or fails. Both act as rollout controllers. /metrics, /healthz and /readyz are for monitoring.
+/// SIGTERM starts a graceful shutdown, which waits for the current publication.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast produce --config produce.toml

@@ -28,12 +28,13 @@ const TRIED_RECORDS: u64 = 10_000_000;
 
 /// Show, set and remove the validation rules that all writers must pass
 ///
-/// The options of the checks are those of `publish`. They are added to the stored rules; a new limit replaces the old one for the same type or field.
-/// Commands, services, sources, Python and Spark obey the rules from their next version on, without a restart. Their own options add to the rules, and
-/// never loosen them. Rules do not apply to `rollback` and `pin`.
+/// This command takes the same validation options as `publish`, and adds them to the stored rules. A new limit replaces
+/// the previous limit for the same type or field. Commands, services, sources, Python and Spark obey the rules from
+/// their next version on, without a restart. Their own options add to the rules, and never loosen them. Rules do not
+/// apply to `rollback` and `pin`.
 ///
-/// A limit without a type holds for each type, beside any limit of its own. The command warns where that defeats the
-/// limit of a type, and of a type so small that a single record exceeds a limit.
+/// A limit that does not name a type applies to all types, in addition to any per-type limits. The command warns if
+/// this makes a per-type limit ineffective, or if a type is so small that a single record would exceed a limit.
 #[derive(Args, Debug)]
 #[command(mut_arg("allow_shrink", |flag| flag.hide(true)), after_help = "Examples:
   hollowcast rules ./data/items
@@ -49,7 +50,7 @@ pub(crate) struct RulesVerb {
     /// Remove the given rules instead of adding them
     #[arg(long, conflicts_with_all = ["clear", "dry_run"])]
     remove: bool,
-    /// Remove all stored rules; the given ones take their place
+    /// Remove all stored rules; any rules that you pass replace them
     ///
     /// This also replaces rules that are damaged, missing or not trusted.
     #[arg(long)]
@@ -303,7 +304,7 @@ fn report_trial(findings: &[String], as_json: bool) -> Result<u8> {
     } else {
         let heading = format!(
             "dry run: the newest version {} the rules\n",
-            if findings.is_empty() { "keeps" } else { "breaks" }
+            if findings.is_empty() { "passes" } else { "violates" }
         );
         print(findings.iter().fold(heading, |text, finding| text + "  " + finding + "\n").as_bytes())?;
     }
@@ -320,7 +321,7 @@ async fn warn_if_broken(dataset: &Dataset, added: &[Rule], records: u64, common:
     match findings(dataset, added, common).await {
         Ok(found) if found.is_empty() => {}
         Ok(found) => {
-            message(format_args!("warning: the newest version breaks the rules\n  {}", found.join("\n  ")));
+            message(format_args!("warning: the newest version violates the rules\n  {}", found.join("\n  ")));
         }
         Err(error) => {
             message(format_args!("warning: the rules could not be tried on the newest version: {error}"));

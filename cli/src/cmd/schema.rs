@@ -28,7 +28,7 @@ pub struct SchemaVerb {
     /// Print the compiled schema, like `capnp compile -o-`
     #[arg(long)]
     compiled: bool,
-    /// List who reads each field; also shows whether the version fills it
+    /// List the consumers that read each field; also shows whether the version populates it
     #[arg(long, conflicts_with = "compiled")]
     pub(super) readers: bool,
 }
@@ -76,7 +76,7 @@ fn print_readers(uses: &[FieldUse], demand: &Demand) -> Result<()> {
     }
     if demand.readers.is_empty() {
         message(
-            "no consumer has reported: it needs a name, and the right to write to fleet/; see docs/fleet.md",
+            "no consumer has reported: it needs a name, and permission to write to fleet/; see docs/fleet.md",
         );
     }
     Ok(())

@@ -18,8 +18,9 @@ use crate::{bus, log};
 
 /// Serve datasets over HTTP, with a JSON API and a web UI
 ///
-/// Follows the datasets and answers from memory, also while the store is down. /api/openapi.json describes the API; /metrics, /healthz and /readyz are for monitoring.
-/// SIGTERM starts a graceful shutdown, which waits for in-flight requests.
+/// Follows the datasets and answers from memory, even while the store is down. /api/openapi.json describes the API;
+/// /metrics, /healthz and /readyz are for monitoring. SIGTERM starts a graceful shutdown, which waits for in-flight
+/// requests.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast serve ./data/airports
@@ -35,7 +36,7 @@ use crate::{bus, log};
 
 The file service/serve.toml in the repository explains all keys of the configuration. Each key is also an environment variable: http.listen is HOLLOWCAST_HTTP_LISTEN.")]
 pub struct Serve {
-    /// Datasets; a URL that ends in /* means all datasets below it, also later ones
+    /// Datasets; a URL that ends in /* means all datasets under it, including datasets that are created later
     #[arg(value_name = "URL")]
     datasets: Vec<String>,
     /// The configuration file
@@ -53,7 +54,8 @@ pub struct Serve {
     /// Polling interval for the store [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
-    /// Minimum refresh interval; it does not delay pins, rollbacks, take-backs or waits for a position [default: none]
+    /// Minimum refresh interval; it does not delay pins, rollbacks, aborted rollouts or waits for a position [default:
+    /// none]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     pace: Option<Duration>,
     /// Shell command that runs after each refresh; it gets `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`, and is retried until it succeeds

@@ -13,7 +13,7 @@ use crate::exit;
 use crate::output::{bytes, print, print_json};
 use crate::session::{Session, explained, operator, optional_version_of};
 
-/// Add a snapshot to a version that has none
+/// Add a snapshot to a version that does not have one
 ///
 /// A new consumer fetches the newest snapshot and all deltas after it. `publish` adds a snapshot after 32 versions, or when the deltas are larger than
 /// half of the snapshot. This command adds one now, without a new version. It is safe from any host, even while a producer is running.

@@ -11,7 +11,7 @@ use crate::exit;
 use crate::output::{bytes, counted, print, print_json, print_table};
 use crate::session::Session;
 
-/// Print the number of records, their size, and the share of each field
+/// Print the number of records, their size, and the size of each field
 ///
 /// The first line of each type has the size that hosts use: that of packed rows if the dataset has packed snapshots.
 /// Otherwise a second line estimates what packing would save. The sizes of fields are those of plain rows.

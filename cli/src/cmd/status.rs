@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::arguments::{Common, DatasetUrl, positive_time};
 use crate::describe::authors::author_text;
-use crate::describe::holds::{DEFAULT_RING, reason_name, rings_json};
+use crate::describe::holds::{DEFAULT_RING, reason_text, rings_json};
 use crate::exit;
 use crate::output::{counted, print, print_json, redacted, time};
 use crate::wording::dataset_arguments;
@@ -39,11 +39,13 @@ const INCOMPLETE: u8 = 11;
 
 /// Show why a change has not reached the consumers
 ///
-/// Prints the newest version, the producer, the version of each ring, and what holds a version back: a failing source, a failed `publish`,
-/// a refusal, a pin, a rollout, a stale mirror, a minimum refresh interval or a stuck consumer. Each finding names the next command, which never releases a held
-/// version. Whatever could not be checked is listed too.
+/// Prints the newest version, the producer, the version of each ring, and what holds a version back: a failing source,
+/// a failed `publish`, a refusal, a pin, a rollout, a stale mirror, a minimum refresh interval or a stuck consumer.
+/// Each finding suggests a command to run next. These commands never release a held version. Anything that could not be
+/// checked is listed too.
 ///
-/// A URL that ends in /* checks each dataset in that folder or bucket. The exit status is then that of the worst one, and --json prints an array.
+/// A URL that ends in /* checks each dataset in that folder or bucket. The exit status then reflects the worst finding,
+/// and --json prints an array.
 ///
 /// It writes nothing. Give it the same `HOLLOWCAST_FLEET` and trust file as the consumers. The page docs/troubleshooting.md in the repository lists the
 /// findings and the fields of --json.
@@ -281,7 +283,7 @@ fn rings_text(entry: &LogEntry) -> String {
     let rings = entry.targets.iter().map(|target| {
         let name = if target.ring == DEFAULT_RING { "default" } else { &target.ring };
         let hold = target.hold.as_ref().filter(|hold| !hold.reason.is_of_rollout());
-        let hold = hold.map(|hold| format!(" ({})", reason_name(hold.reason))).unwrap_or_default();
+        let hold = hold.map(|hold| format!(" ({})", reason_text(hold.reason))).unwrap_or_default();
         format!("{name} at version {}{hold}", target.version())
     });
     rings.collect::<Vec<_>>().join(", ")

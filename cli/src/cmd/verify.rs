@@ -24,7 +24,7 @@ use crate::session::optional_version_of;
 /// missing. With a trust file, it also checks signatures and digests, tells how old the newest signature is, and notes if a key
 /// that the file does not list published a current version.
 ///
-/// For a mirror, it also tells its age, and whether a new host could start from it.
+/// For a mirror, it also reports the mirror's age, and whether a new host could start from it.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast verify ./data/airports

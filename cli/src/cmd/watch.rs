@@ -21,7 +21,7 @@ use tokio::sync::oneshot;
 use super::diff::DiffPrinter;
 use crate::arguments::{Common, DatasetUrl, PackedFlag, positive_time, ring_name};
 use crate::bus;
-use crate::describe::holds::{author_of, hold_json, reason_name};
+use crate::describe::holds::{author_of, hold_json, reason_text};
 use crate::describe::mirrors::warn_if_stopped;
 use crate::exit;
 use crate::interrupt::leave_on_signal;
@@ -61,7 +61,7 @@ pub struct Watch {
     /// Polling interval for the store [default: 2s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
-    /// Minimum refresh interval; pins, rollbacks and take-backs apply at once [default: none]
+    /// Minimum refresh interval; pins, rollbacks and aborted rollouts take effect immediately [default: none]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     pace: Option<Duration>,
     /// Follow only this type; can be repeated
@@ -258,10 +258,10 @@ impl Printer {
         let hold = hold.map(|hold| match hold.reason {
             HoldReason::RollingOut => "; a rollout is running".to_owned(),
             HoldReason::Halted | HoldReason::TakenBack => {
-                format!("; a rollout was {} {}", reason_name(hold.reason), author_of(hold))
+                format!("; a rollout was {} {}", reason_text(hold.reason), author_of(hold))
             }
             HoldReason::Pinned | HoldReason::HeldBack => {
-                format!("; {} {}", reason_name(hold.reason), author_of(hold))
+                format!("; {} {}", reason_text(hold.reason), author_of(hold))
             }
         });
         let line = format!(

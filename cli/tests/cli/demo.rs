@@ -92,7 +92,7 @@ mod slow {
             canary.len() == 4 && canary.iter().zip(expected).all(|(line, start)| line.starts_with(start)),
             "{told}"
         );
-        assert!(told.contains("version 8 was taken back by controller"), "{told}");
+        assert!(told.contains("version 8 was aborted by controller"), "{told}");
 
         let dataset = folder.join("store/airports");
         // Runs the commands that the tour suggests at its end.

@@ -76,7 +76,7 @@ fn keys_of_dots_have_links_that_browsers_follow() {
         assert!(link.split('?').next().unwrap().split('/').all(|part| part != "." && part != ".."), "{link}");
         let page = service.get(link);
         let name = ["Assam", "Oolong", "Sencha"].into_iter().find(|name| page.contains(name)).unwrap();
-        let json = page.split("The same as JSON: <a href=\"").nth(1).unwrap().split('"').next().unwrap();
+        let json = page.split("View as JSON: <a href=\"").nth(1).unwrap().split('"').next().unwrap();
         assert!(service.get(json).contains(name), "{json}");
         found.push(name);
     }

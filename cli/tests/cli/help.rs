@@ -67,6 +67,33 @@ fn the_long_help_of_a_command_has_what_the_short_one_leaves_out() {
 }
 
 #[test]
+fn the_short_help_of_a_writer_has_its_common_options_on_one_screen() {
+    let options = |help: &str| -> Vec<String> {
+        let own = help.split("\nGlobal options:").next().unwrap();
+        let flags = own.lines().filter_map(|line| line.strip_prefix("      --")?.split([' ', '[']).next());
+        flags.map(str::to_owned).collect()
+    };
+    let of_edits = "type message tag dry-run hold-back plan now wait";
+    for (verb, expected) in [
+        ("publish", "type key column schema upsert delete format null omit message dry-run plan"),
+        ("set", of_edits),
+        ("delete", of_edits),
+    ] {
+        let (short, long) = (run(&[verb, "-h"]).succeeds().stdout, run(&[verb, "--help"]).succeeds().stdout);
+        let (mut common, all) = (options(&short), options(&long));
+        let mut expected: Vec<_> = expected.split(' ').collect();
+        common.sort_unstable();
+        expected.sort_unstable();
+        assert_eq!(common, expected, "{short}");
+        assert!(short.lines().count() <= 40 && short.contains("\nCommon options:\n"), "{short}");
+        assert!(common.iter().all(|option| all.contains(option)), "{long}");
+        assert!(long.contains("\nValidation:\n") && !long.contains("Common options"), "{long}");
+        let pointer = format!("`hollowcast {verb} --help` lists {} more options.", all.len() - common.len());
+        assert!(short.trim_end().ends_with(&pointer), "{short}");
+    }
+}
+
+#[test]
 fn the_version_is_the_number_and_the_commit_if_that_is_known() {
     let printed = run(&["--version"]).succeeds().stdout;
     let rest = printed.strip_prefix(concat!("hollowcast ", env!("CARGO_PKG_VERSION"))).unwrap().trim_end();

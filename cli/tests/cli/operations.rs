@@ -149,7 +149,8 @@ fn retain_explains_why_it_keeps_more_versions() {
 #[test]
 fn urgent_commands_warn_if_paced_consumers_wait() {
     let sandbox = crate::support::airports::two_versions();
-    let warns = |verb, rest: &[&str]| sandbox.run(verb, rest).succeeds().stderr.contains("with a pace");
+    let warns =
+        |verb, rest: &[&str]| sandbox.run(verb, rest).succeeds().stderr.contains("minimum refresh interval");
     assert!(!warns("set", &["EDDF", "name=a"]));
     assert!(warns("set", &["EDDF", "name=b", "--now"]));
     assert!(!warns("rollback", &["1"]));

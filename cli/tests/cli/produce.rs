@@ -78,7 +78,9 @@ fn the_policy_is_set_before_a_version_and_a_standby_controls_the_rollout() {
     );
     first.logs("published version 2");
     first.terminate();
-    assert!(sandbox.run("rollout promote", &[]).stdout.starts_with("version 2 is on trial in canary, beta;"));
+    assert!(
+        sandbox.run("rollout promote", &[]).stdout.starts_with("version 2 is rolling out to canary, beta;")
+    );
 
     // This producer is no controller.
     let (runtime, dataset) =

@@ -46,12 +46,13 @@ fn a_pipeline_fails_with_its_version_although_the_next_one_is_on_trial() {
     let sandbox = with_first_version();
     publish(&sandbox, 2, LONG).succeeds();
     let pipeline = start(&sandbox, "pipeline", "rollout run", UNTIL_DONE);
-    pipeline.logs("version 2 is on trial in canary");
+    pipeline.logs("version 2 is rolling out to canary");
     pipeline.signal(Signal::STOP);
     sandbox.run("rollout back", &[]).succeeds();
-    publish(&sandbox, 3, &[]).fails(0, &["version 3 is on trial in canary; the others stay at version 1"]);
+    publish(&sandbox, 3, &[])
+        .fails(0, &["version 3 is rolling out to canary; other rings stay at version 1"]);
     pipeline.signal(Signal::CONT);
-    pipeline.logs("version 3 is on trial");
+    pipeline.logs("version 3 is rolling out");
     assert_eq!(pipeline.ends(), Some(8));
 }
 
@@ -64,8 +65,11 @@ fn publish_tells_when_its_plan_is_not_followed() {
     publish(&sandbox, 2, &["--plan", "canary:10m"]).fails(2, &["must end with 100%"]);
     publish(&sandbox, 2, &[LONG, &["--checks", "none,reports"]].concat()).fails(2, &["either `none` or"]);
     assert!(!publish(&sandbox, 2, LONG).succeeds().stderr.contains("no effect"));
-    let parts =
-        ["version 3 waits", "follows by canary:1h,10%:1h,100% (checks: reports)", "--plan has no effect"];
+    let parts = [
+        "version 3 waits",
+        "follows with the plan canary:1h,10%:1h,100% (gates: reports)",
+        "--plan has no effect",
+    ];
     publish(&sandbox, 3, &["--plan", "1%:1m,100%"]).fails(0, &parts);
     assert_eq!(rings(&sandbox), json!({"canary": 2, "10%": 1, "": 1}));
     for _ in 0..2 {
@@ -75,11 +79,11 @@ fn publish_tells_when_its_plan_is_not_followed() {
     sandbox.run("rollout back", &[]).succeeds();
     publish(&sandbox, 4, &[])
         .fails(0, &["3 versions in a row", "`hollowcast rollout start` releases version 4"]);
-    sandbox.run("get", &["a"]).fails(0, &["version 3 was taken back", "pass --version 1"]);
+    sandbox.run("get", &["a"]).fails(0, &["version 3 was aborted", "pass --version 1"]);
     sandbox.run("retain", &["--keep", "1", "--max-age", "0s"]).fails(0, &["counts back from version 1"]);
     sandbox
         .run("set", &["a", "value=5", "--now"])
-        .fails(0, &["version 5 builds on version 3, which was taken back"]);
+        .fails(0, &["version 5 builds on version 3, which was aborted"]);
     assert_eq!(rings(&sandbox), json!({"": 5}));
 }
 
@@ -97,7 +101,7 @@ fn pins_and_rollbacks_prevail_over_the_policy() {
     sandbox.run("rollout run", UNTIL_DONE).fails(9, &[]);
     assert_eq!(
         sandbox.run("unpin", &[]).stdout,
-        "released; version 2 is on trial in canary; the others stay at version 1\n"
+        "released; version 2 is rolling out to canary; other rings stay at version 1\n"
     );
     sandbox.run("rollback", &["1"]).succeeds();
     assert_eq!(rings(&sandbox), json!({"": 3}));
@@ -150,7 +154,7 @@ fn a_webhook_decides_and_its_errors_wait() {
 
     webhook.answer(500, r#"{"verdict": "proceed"}"#);
     publish(&sandbox, 2, &[]).succeeds();
-    controller.logs("check new-orders says wait: the webhook answers 500");
+    controller.logs("gate new-orders says wait: the webhook answers 500");
     webhook.answer(200, "OK");
     controller.logs("says wait: expected an answer like");
     let question = webhook.question.lock().unwrap().clone();
@@ -159,7 +163,7 @@ fn a_webhook_decides_and_its_errors_wait() {
         json!(["airports", 2, 1, "canary"])
     );
     webhook.answer(200, r#"{"verdict": "halt", "reason": "few orders"}"#);
-    controller.logs("the others stay at version 1; halted");
+    controller.logs("other rings stay at version 1; halted");
     controller.measures(r#"hollowcast_rollout_state{dataset="airports",state="halted"} 1"#);
     sandbox.run("rollout run", UNTIL_DONE).fails(9, &["rollout promote"]);
 
@@ -199,7 +203,7 @@ mod busy {
         let sandbox = with_first_version();
         publish(&sandbox, 2, &["--plan", "canary:1s,100%"]).succeeds();
         let pipeline = start(&sandbox, "pipeline", "rollout run", UNTIL_DONE);
-        pipeline.logs("check reports says wait");
+        pipeline.logs("gate reports says wait");
         let other = start(&sandbox, "other", "watch", &["--poll", "50ms", "--until", "2"]);
         other.logs("version 1");
         assert_eq!(status(&sandbox)["controller"]["verdicts"][0]["verdict"], "wait");

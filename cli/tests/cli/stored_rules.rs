@@ -145,7 +145,7 @@ fn a_rule_is_tried_on_the_newest_version() {
     );
     sandbox.run("rules", &["--require", "price>4", "--dry-run"]).succeeds();
     assert!(!sandbox.dataset().join("rules").exists());
-    sandbox.run("rules", &["--require", "price>5"]).fails(0, &["the newest version breaks the rules"]);
+    sandbox.run("rules", &["--require", "price>5"]).fails(0, &["the newest version violates the rules"]);
     sandbox.publish("a.csv", ITEMS, &[]).fails(3, &["price>5"]);
     sandbox.run("set", &["1", "price=6"]).succeeds();
 }

@@ -12,8 +12,8 @@ use crate::guide::{follow_in, page};
 use crate::support::{RunResult, Sandbox};
 
 const PLAN: &[&str] = &["--plan", "canary:1h,100%"];
-const TAKEN_BACK: &str = "version 2 was taken back, and consumers served version 1 instead";
-const WARNING: &str = "warning: version 2 was taken back";
+const TAKEN_BACK: &str = "version 2 was aborted, and consumers served version 1 instead";
+const WARNING: &str = "warning: version 2 was aborted";
 
 fn publish(sandbox: &Sandbox, price: u64, options: &[&str]) -> RunResult {
     sandbox.publish("prices.csv", &format!("id,price\ntea,{price}\n"), options).succeeds()
@@ -70,7 +70,7 @@ fn a_version_that_was_taken_back_needs_its_number_semantics_21() {
     publish(&sandbox, 3, &[]);
     sandbox.run("pin", &["previous"]).fails(0, &["the previous version is 1"]);
     let warnings = sandbox.run("rollback", &["2"]).succeeds().stderr;
-    assert!(warnings.contains("version 2 was taken back"), "{warnings}");
+    assert!(warnings.contains("version 2 was aborted"), "{warnings}");
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn a_pin_does_not_release_a_version_that_was_waiting() {
     publish(&sandbox, 3, &[]);
     sandbox.run("rollout back", &[]).succeeds();
     sandbox.run("pin", &["previous"]).succeeds();
-    sandbox.run("unpin", &[]).fails(5, &["version 3 was already waiting when version 2 was taken back"]);
+    sandbox.run("unpin", &[]).fails(5, &["version 3 was already waiting when version 2 was aborted"]);
     publish(&sandbox, 4, &[]);
     assert_eq!(sandbox.run("unpin", &[]).succeeds().stdout, "released; consumers go to version 4\n");
 }
@@ -101,7 +101,7 @@ fn a_finished_rollout_clears_a_take_back() {
     let sandbox = with_first_version();
     publish(&sandbox, 2, PLAN);
     sandbox.run("rollout back", &[]).succeeds();
-    sandbox.run("unpin", &[]).fails(5, &["consumers stay at version 1", "version 2 was taken back"]);
+    sandbox.run("unpin", &[]).fails(5, &["consumers stay at version 1", "version 2 was aborted"]);
     sandbox.run("rollout start", &[]).fails(0, &[WARNING]);
     assert_eq!(marked(&sandbox, "taken_back"), [2]);
     // The entry that finishes the rollout of version 2 begins that of version 3.
@@ -120,7 +120,7 @@ fn a_copy_refuses_what_its_source_has_taken_back() {
     copy("latest").fails(5, &[TAKEN_BACK]);
     assert!(!target.dataset().exists());
     copy("previous").fails(0, &["copying version 1"]);
-    copy("2").fails(0, &["warning: in the source, version 2 was taken back"]);
+    copy("2").fails(0, &["warning: in the source, version 2 was aborted"]);
 }
 
 #[test]
@@ -299,8 +299,8 @@ mod beside_produce {
         sandbox.run("rollout policy", &["--off"]).succeeds();
         let server = Service::spawn(&sandbox, "serve", sandbox.command("serve").arg("--listen=127.0.0.1:0"));
         // This page has only the events from before version 3.
-        server.answers("/airports?before=3", "Taken back");
-        assert!(!server.get("/airports?before=2").contains("Taken back"));
+        server.answers("/airports?before=3", "Aborted");
+        assert!(!server.get("/airports?before=2").contains("Aborted"));
     }
 
     mod busy {

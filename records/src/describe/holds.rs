@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 /// The ring of all consumers that follow no other one.
 pub const DEFAULT_RING: &str = "";
 
-/// Returns the name of a reason.
+/// Returns the name of a reason in JSON.
 pub fn reason_name(reason: HoldReason) -> &'static str {
     match reason {
         HoldReason::Pinned => "pinned",
@@ -16,6 +16,11 @@ pub fn reason_name(reason: HoldReason) -> &'static str {
         HoldReason::Halted => "halted",
         HoldReason::TakenBack => "taken back",
     }
+}
+
+/// Returns the words for a reason that people read.
+pub fn reason_text(reason: HoldReason) -> &'static str {
+    if reason == HoldReason::TakenBack { "aborted" } else { reason_name(reason) }
 }
 
 /// Describes the author of a hold and the reason.
@@ -57,5 +62,5 @@ pub fn held_text(target: &Target, hold: &Hold) -> String {
         DEFAULT_RING => "consumers stay".to_owned(),
         ring => format!("ring {ring} stays"),
     };
-    format!("{who} at version {}, {} {}", target.version(), reason_name(hold.reason), author_of(hold))
+    format!("{who} at version {}, {} {}", target.version(), reason_text(hold.reason), author_of(hold))
 }

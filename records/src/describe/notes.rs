@@ -33,7 +33,10 @@ pub fn of_other_pins(entry: &LogEntry, ring: &str) -> Vec<String> {
 pub async fn of_pinned_parts(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Option<String> {
     let pinned = entry.target(ring).manifest?;
     let warning = fewer_parts(dataset, entry, [entry.latest?, pinned]).await?;
-    Some(format!("{warning}; `hollowcast rollback URL {}` publishes its records with parts", pinned.version))
+    Some(format!(
+        "{warning}; `hollowcast rollback URL {}` publishes its records with partitions",
+        pinned.version
+    ))
 }
 
 /// Warns if the pin of a ring takes fields from consumers, and names their programs.
@@ -128,7 +131,7 @@ pub fn of_pace(entry: &LogEntry) -> Option<String> {
     let version = target.version();
     (target.hold.is_none() && version.0 > 1).then(|| {
         format!(
-            "warning: consumers with a pace, if there are any, still wait for it; `hollowcast pin URL {version}` moves them at once"
+            "warning: any consumer with a minimum refresh interval still waits until that has passed; `hollowcast pin URL {version}` moves them at once"
         )
     })
 }
@@ -139,7 +142,7 @@ fn inherited(before: &LogEntry, after: &LogEntry) -> Option<String> {
         holding_rollout(before).filter(|rollout| !rollout.is_active() && before.latest != after.latest)?;
     let (new, bad, good) = (after.latest_version(), failed.version.version, failed.before.version);
     Some(format!(
-        "warning: version {new} builds on version {bad}, which was taken back; check it with `hollowcast diff URL {good} {new}`, \
+        "warning: version {new} builds on version {bad}, which was aborted; check it with `hollowcast diff URL {good} {new}`, \
          or return with `hollowcast rollback URL {good}`"
     ))
 }

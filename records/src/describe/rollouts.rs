@@ -28,12 +28,12 @@ pub fn situation(entry: &LogEntry) -> String {
     let reached = rollout.plan.stages()[..=rollout.reached].iter().map(|stage| ring_label(&stage.ring));
     let rings = match rollout.stage().ring.as_str() {
         DEFAULT_RING => "all rings".to_owned(),
-        _ => format!("{}; the others stay at version {before}", reached.collect::<Vec<_>>().join(", ")),
+        _ => format!("{}; other rings stay at version {before}", reached.collect::<Vec<_>>().join(", ")),
     };
     match rollout.state {
-        RolloutState::Running => format!("version {version} is on trial in {rings}"),
+        RolloutState::Running => format!("version {version} is rolling out to {rings}"),
         RolloutState::Halted => format!("version {version} stays in {rings}; halted {author}"),
-        _ => format!("consumers return to version {before}; version {version} was taken back {author}"),
+        _ => format!("consumers return to version {before}; version {version} was aborted {author}"),
     }
 }
 
@@ -46,7 +46,7 @@ pub fn outlook(entry: &LogEntry) -> Vec<String> {
     let mut lines = Vec::new();
     if rollout.state == RolloutState::Halted {
         lines.push(
-            "end the wait of this ring and go on with `hollowcast rollout promote`, or return with `hollowcast rollout back`".to_owned(),
+            "run `hollowcast rollout promote` to skip this ring's wait and resume, or `hollowcast rollout back` to abort".to_owned(),
         );
     }
     let newest = entry.latest_version();
@@ -57,7 +57,7 @@ pub fn outlook(entry: &LogEntry) -> Vec<String> {
     } else if newest != rollout.version.version {
         let plan = plan_text(next_plan(entry, rollout));
         lines.push(format!(
-            "version {newest} waits: if this rollout passes, the newest version follows by {plan}"
+            "version {newest} waits: if this rollout passes, the newest version follows with the plan {plan}"
         ));
         lines.push("most consumers are up to two plans behind while versions wait".to_owned());
     }
@@ -69,7 +69,7 @@ fn after_taking_back(entry: &LogEntry, rollout: &Rollout) -> Vec<String> {
     let next = match rollout.taken_back {
         count @ Rollout::TRIES.. => {
             format!(
-                "{count} versions in a row were taken back, so only `hollowcast rollout start` releases version {newest} or a later one"
+                "{count} versions in a row were aborted, so only `hollowcast rollout start` releases version {newest} or a later one"
             )
         }
         _ if rollout.holds_back => format!("version {newest} is held back until `hollowcast rollout start`"),
@@ -77,7 +77,7 @@ fn after_taking_back(entry: &LogEntry, rollout: &Rollout) -> Vec<String> {
             "the next version begins a new rollout; `hollowcast rollout start` tries version {newest}"
         ),
     };
-    vec![next, format!("changes of single records build on version {newest}, not on version {before}")]
+    vec![next, format!("incremental changes build on version {newest}, not on version {before}")]
 }
 
 /// Advises a pin after a take-back, which holds consumers only until the next rollout. Commands name the dataset `url`.
@@ -96,8 +96,8 @@ pub fn next_plan<'e>(entry: &'e LogEntry, rollout: &'e Rollout) -> &'e Plan {
 
 pub fn plan_text(plan: &Plan) -> String {
     match plan.checks() {
-        [] => format!("{plan} (no checks)"),
-        checks => format!("{plan} (checks: {})", checks.join(", ")),
+        [] => format!("{plan} (no gates)"),
+        checks => format!("{plan} (gates: {})", checks.join(", ")),
     }
 }
 

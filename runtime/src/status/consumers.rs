@@ -85,7 +85,7 @@ fn cause(standing: &Standing, pace: Duration, entry: &LogEntry) -> Option<(&'sta
         ),
         None if report.version < *target && !is_pinned && age(entry.at) < pace => (
             "paced",
-            format!("has a pace (minimum refresh interval) of {}, which a pin overrides", time_text(pace)),
+            format!("has a minimum refresh interval (--pace) of {}, which a pin overrides", time_text(pace)),
         ),
         _ => return None,
     })

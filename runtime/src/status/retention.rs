@@ -6,7 +6,7 @@ use std::time::Duration;
 use hollowcast::log::LogEntry;
 use hollowcast::retention::{Backlog, ShortHistory};
 use hollowcast::{Dataset, Result, RetentionPolicy};
-use hollowcast_records::describe::holds::{DEFAULT_RING, held_elsewhere, reason_name};
+use hollowcast_records::describe::holds::{DEFAULT_RING, held_elsewhere, reason_text};
 
 use super::{Diagnosis, time_text};
 
@@ -51,7 +51,7 @@ impl Diagnosis {
             let text = format!(
                 "{who} is {} at version {version}, so retention can delete none of the {later} later versions, and \
                  the oldest of them stop being loadable once the log is full; release the ring, or pin it to a newer version",
-                reason_name(hold.reason)
+                reason_text(hold.reason)
             );
             self.note("pin_blocks_retention", text, self.command("rollout status"));
         }

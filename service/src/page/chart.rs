@@ -49,7 +49,7 @@ pub(super) fn of(subject: &Subject, versions: &[VersionSummary]) -> Markup {
                 (ways_back(&columns, width))
             }
             figcaption id="chart-says" {
-                "Records that each version added, removed and changed, and bytes sent to consumers. Heights are logarithmic."
+                "The records that each version added, removed and changed, and the bytes sent to consumers, on a logarithmic scale."
             }
         }
     }

@@ -26,7 +26,7 @@ pub(super) fn page(
         }
         @if datasets.is_empty() { (nothing(sources)) } @else { (table(datasets, clock)) }
         @for held in parts {
-            p.soft { "Records and memory of " (held.dataset) " count only part " (held.part) " of " (held.types.join(", ")) "." }
+            p.soft { "Records and memory of " (held.dataset) " include only partition " (held.part) " of " (held.types.join(", ")) "." }
         }
         @if !events.is_empty() { (happened(events, clock)) }
     })
@@ -44,9 +44,9 @@ fn answer(datasets: &[DatasetStatus]) -> Markup {
                 (Some(_), ..) => html! { (link) " cannot be refreshed." },
                 (None, ..) if current.is_none() => html! { (link) " has no version yet." },
                 (_, Some(hold), _) => match hold.reason {
-                    HoldReason::RollingOut => html! { "A version of " (link) " is on trial." },
+                    HoldReason::RollingOut => html! { "A version of " (link) " is rolling out." },
                     HoldReason::Halted => html! { "A rollout of " (link) " is halted." },
-                    HoldReason::TakenBack => html! { "A version of " (link) " was taken back." },
+                    HoldReason::TakenBack => html! { "A rollout of " (link) " was aborted." },
                     HoldReason::Pinned | HoldReason::HeldBack => {
                         html! { (link) " is held at version " (hold.version) "." }
                     }
@@ -57,7 +57,7 @@ fn answer(datasets: &[DatasetStatus]) -> Markup {
         })
         .collect();
     html! {
-        @if sentences.is_empty() { "Consumers get the newest version of " (all(datasets.len())) "." }
+        @if sentences.is_empty() { "Consumers follow the newest version of " (all(datasets.len())) "." }
         @for sentence in &sentences { (sentence) " " }
     }
 }
@@ -80,7 +80,7 @@ fn table(datasets: &[DatasetStatus], clock: Clock) -> Markup {
                         @for name in ["Version", "Age", "Added", "Removed", "Changed", "Records", "Memory"] {
                             th.n scope="col" { (name) }
                         }
-                        th scope="col" { "Consumers get" }
+                        th scope="col" { "Serving" }
                     }
                 }
                 tbody { @for dataset in datasets { (row(dataset, clock)) } }
@@ -121,14 +121,14 @@ fn readers_get(dataset: &DatasetStatus, clock: Clock) -> Markup {
             span.tag.(rollout::colour(holding)) { (rollout::headline(holding)) }
         } @else if let Some(hold) = &dataset.hold {
             span.tag.held {
-                "Held" @if dataset.newest > hold.version { ", version " (dataset.newest) " waits" }
+                "Held" @if dataset.newest > hold.version { ", version " (dataset.newest) " is waiting" }
             }
             @if !hold.why.is_empty() { small.soft { "“" bdi { (hold.why) } "”" } }
         } @else if let Some(refusal) = &dataset.refusal {
             span.tag.alert { "Newest, last publish refused" }
             small { (clock.age(refusal.at, Units::Short)) " ago, " bdi { (refusal.writer) } }
         } @else if dataset.newest > current.version {
-            "Version " (dataset.newest) " soon"
+            "Version " (dataset.newest) " is pending"
         } @else {
             "Newest"
         }
@@ -138,10 +138,10 @@ fn readers_get(dataset: &DatasetStatus, clock: Clock) -> Markup {
 fn happened(events: &[(String, Event)], clock: Clock) -> Markup {
     html! {
         section {
-            h2 { "What happened " small.soft { "UTC" } }
+            h2 { "Recent activity " small.soft { "UTC" } }
             table.tight.fold.feed {
                 thead.unseen {
-                    tr { @for name in ["When, UTC", "Dataset", "What", "Who"] { th scope="col" { (name) } } }
+                    tr { @for name in ["Time (UTC)", "Dataset", "Event", "Author"] { th scope="col" { (name) } } }
                 }
                 tbody {
                     @for (dataset, event) in events {
@@ -160,12 +160,12 @@ fn happened(events: &[(String, Event)], clock: Clock) -> Markup {
 
 fn nothing(sources: &[String]) -> Markup {
     let Some(place) = sources.first().map(|source| source.trim_end_matches("/*")) else {
-        return html! { div.blank data-again="5" { p { strong { "This service has no dataset for you." } } } };
+        return html! { div.blank data-again="5" { p { strong { "There are no datasets that you can access." } } } };
     };
     html! {
         div.blank data-again="5" {
-            p { strong { "Nothing is published below " bdi { (place) } " yet." } }
-            p.soft { "A dataset appears here as soon as it has a version. To publish a first one:" }
+            p { strong { "Nothing has been published under " bdi { (place) } " yet." } }
+            p.soft { "A dataset appears here as soon as it has a version. To publish your first dataset:" }
             pre tabindex="0" { "hollowcast publish " (place) "/airports airports.csv --type Airport --key icao" }
         }
     }

@@ -94,7 +94,7 @@ fn undo(subject: &Subject, timeline: &Timeline, newer: &VersionSummary) -> Marku
         div.notice.removed {
             p {
                 "Version " (newer.version) " was undone by version " (undo.by) "."
-                @if let Some(lasted) = undo.lasted { " Consumers had it for " (duration(lasted, Units::Long)) "." }
+                @if let Some(lasted) = undo.lasted { " Consumers served it for " (duration(lasted, Units::Long)) "." }
             }
             @if let Some((at, hold)) = undo.hold {
                 @if !hold.why.is_empty() { p { "“" bdi { (hold.why) } "”" } }
@@ -166,11 +166,11 @@ fn more(
 /// Shows changed records field by field, those with the rarest changes first.
 fn changed_records(subject: &Subject, difference: &Difference, changes: &TypeDifference) -> Markup {
     html! {
-        ul.facets aria-label="Changed fields, rare ones first" {
+        ul.facets aria-label="Changed fields, least frequent first" {
             @for field in &changes.fields { li { (field.field) " " span.soft { (number(field.records)) } } }
         }
         @if changes.compared < changes.counts.changed {
-            small { "Counted in " (number(changes.compared)) " of these records. Comparing all would take too long." }
+            small { "Counted in " (number(changes.compared)) " of these records, because comparing all of them would take too long." }
         }
         div.scroll tabindex="0" role="region" aria-labelledby={ (changes.name) "-changed" } {
             table.data.tight.groups {

@@ -43,7 +43,7 @@ pub(super) async fn csv(visit: &Visit, view: &View) -> Result<Response, Failure>
     let download = built.await.map_err(|error| match error {
         ReadError::Invalid(reason) => Failure::plain(
             StatusCode::BAD_REQUEST,
-            "No download",
+            "Download unavailable",
             html! { (super::events::sentence(&reason)) },
         ),
         error => visit.failure(&error),

@@ -42,12 +42,12 @@ impl Failure {
             } @else if near.is_empty() {
                 p { a href=(subject.address(&[type_name]).with("q", Some(key))) { "Find records that contain it" } }
             } @else {
-                p.near { span.soft { "Near it:" } @for key in near { " " (link(subject, type_name, key)) } }
+                p.near { span.soft { "Nearby keys:" } @for key in near { " " (link(subject, type_name, key)) } }
             }
         };
         let heading = html! { span.key { bdi { (json::start(key, 200)) } } };
         let answer = match (subject.has_history_of(type_name), subject.version) {
-            (true, _) => "In none of the kept versions.",
+            (true, _) => "Not in any retained version.",
             (false, Some(_)) => "Not in this version.",
             (false, None) => "Not in the current version.",
         };
@@ -101,7 +101,7 @@ impl IntoResponse for Failure {
 
 fn tell(subject: &Subject, error: &ReadError) -> Told {
     let current = subject.dataset.current.as_ref().map(|current| current.version);
-    let still = html! { @if let Some(version) = current { " Version " (version) " is served as always." } };
+    let still = html! { @if let Some(version) = current { " Version " (version) " is still being served." } };
     let told = |heading: &str, answer, help| Told { heading: html! { (heading) }, answer, help };
     let none = html! {};
     match error {
@@ -109,7 +109,9 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
         ReadError::UnknownVersion { version, oldest, newest, .. } => {
             let versions = Address::new(&[&subject.dataset.name]);
             let answer = match version < oldest {
-                true => html! { "It is not kept any more. Versions " (oldest) " to " (newest) " are." },
+                true => {
+                    html! { "Retention has deleted it. Versions " (oldest) " to " (newest) " are available." }
+                }
                 false => html! { "The newest is version " (newest) "." },
             };
             told(
@@ -123,12 +125,12 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
         }
         ReadError::TooManyVersions => {
             let answer =
-                html! { "This one can be opened when they are closed, a few seconds from now." (still) };
-            told("Two older versions are open already", answer, again(5))
+                html! { "This version can be opened in a few seconds, once they have been closed." (still) };
+            told("Two older versions are already open", answer, again(5))
         }
         ReadError::Unavailable(reason) => {
             let answer = html! { "This page needs data that only the store has." (still) };
-            told("The store does not answer", answer, html! { pre tabindex="0" { (reason) } (again(10)) })
+            told("The store is not responding", answer, html! { pre tabindex="0" { (reason) } (again(10)) })
         }
         ReadError::Damaged(reason) => {
             let help = html! {
@@ -141,27 +143,29 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
             told(&format!("No type {name}"), html! { "This dataset has " (known) "." }, none)
         }
         ReadError::OnlyCurrent { dataset } => {
-            let help = html! { p.soft { "Other versions, comparisons and the fleet need the right " code { "history" } "." } };
+            let help = html! { p.soft { "Other versions, comparisons and the fleet require the permission " code { "history" } "." } };
             told(
                 dataset,
-                html! { "Your token reads the records and the schema of the current version." },
+                html! { "Your token can only read the records and the schema of the current version." },
                 help,
             )
         }
-        ReadError::ForeignKey { part, .. } => {
-            told("A key of another part", html! { "Ask a service that holds part " (part) "." }, none)
-        }
+        ReadError::ForeignKey { part, .. } => told(
+            "This key is in another partition",
+            html! { "Ask an instance that serves partition " (part) "." },
+            none,
+        ),
         ReadError::OnlyPart(reason) => {
-            told("Only a part is here", html! { (super::events::sentence(reason)) }, none)
+            told("This instance serves only one partition", html! { (super::events::sentence(reason)) }, none)
         }
-        ReadError::TooSlow { .. } => told("The search takes too long", html! { (error) }, none),
-        error => told("Not understood", html! { bdi { (error) } }, none),
+        ReadError::TooSlow { .. } => told("The search timed out", html! { (error) }, none),
+        error => told("Invalid request", html! { bdi { (error) } }, none),
     }
 }
 
 /// Lets the page try again. Without the script, the visitor does.
 fn again(seconds: u64) -> Markup {
-    html! { p.soft data-again=(seconds) { "The page tries again every " (seconds) " seconds. " a href="" { "Try now" } } }
+    html! { p.soft data-again=(seconds) { "This page retries every " (seconds) " seconds. " a href="" { "Try now" } } }
 }
 
 fn first_start(subject: &Subject) -> Told {
@@ -172,13 +176,13 @@ fn first_start(subject: &Subject) -> Told {
             html! { pre tabindex="0" { (problem.message) } },
         ),
         None if dataset.newest > 0 => (
-            html! { "Version " (dataset.newest) " is being fetched. Lookups answer 503 until then." },
+            html! { "Version " (dataset.newest) " is being fetched. Until then, lookups return status 503." },
             html! {},
         ),
         None => (
-            html! { "Nothing is published here yet." },
+            html! { "Nothing has been published here yet." },
             html! {
-                p { "To publish a first version:" }
+                p { "To publish the first version:" }
                 pre tabindex="0" { "hollowcast publish " (dataset.url) " records.csv --type Record --key id" }
             },
         ),

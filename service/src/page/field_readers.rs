@@ -9,7 +9,7 @@ use crate::read::FieldReaders;
 pub(super) fn section(found: &Result<FieldReaders, String>) -> Markup {
     html! {
         section #readers {
-            h2 { "Who reads which field" }
+            h2 { "Field usage" }
             @match found {
                 Ok(found) => { (readers(found)) }
                 Err(reason) => { p.soft { "Unknown: " bdi { (reason) } } }
@@ -24,9 +24,9 @@ fn readers(FieldReaders { uses, undeclared }: &FieldReaders) -> Markup {
         uses.iter().filter(|field| is_unfilled(field) || !field.readers.is_empty()).collect();
     html! {
         @if listed.is_empty() {
-            p.soft { "No named consumer reports a field." }
+            p.soft { "No named consumer has reported which fields it reads." }
         } @else {
-            div.scroll tabindex="0" role="region" aria-label="Readers of fields" {
+            div.scroll tabindex="0" role="region" aria-label="Consumers of each field" {
                 table.tight {
                     thead { tr { th scope="col" { "Field" } th scope="col" { "Read by" } } }
                     tbody {
@@ -34,7 +34,7 @@ fn readers(FieldReaders { uses, undeclared }: &FieldReaders) -> Markup {
                             tr {
                                 th scope="row" {
                                     (field.name)
-                                    @if is_unfilled(field) { " " span.tag.alert { "Not filled" } }
+                                    @if is_unfilled(field) { " " span.tag.alert { "No longer populated" } }
                                 }
                                 td { bdi { (field.readers.join(", ")) } }
                             }
@@ -44,7 +44,7 @@ fn readers(FieldReaders { uses, undeclared }: &FieldReaders) -> Markup {
             }
         }
         @if !undeclared.is_empty() {
-            p { "These programs do not say what they read: " bdi { (undeclared.join(", ")) } }
+            p { "These consumers do not report which fields they read: " bdi { (undeclared.join(", ")) } }
         }
     }
 }

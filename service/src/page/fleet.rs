@@ -55,7 +55,7 @@ fn table(subject: &Subject, fleet: &Readers) -> Markup {
                     tr {
                         @for name in ["Consumer and host", "Ring"] { th scope="col" { (name) } }
                         @for name in ["Place", "Version", "Reported"] { th.n scope="col" { (name) } }
-                        th scope="col" { "State and last error" }
+                        th scope="col" { "Status and last error" }
                     }
                 }
                 tbody { @for member in &fleet.consumers { (row(member, fleet.is_signed)) } }
@@ -64,7 +64,7 @@ fn table(subject: &Subject, fleet: &Readers) -> Markup {
         @if fleet.total > fleet.consumers.len() {
             p.soft { "These are the first " (fleet.consumers.len()) ". To see all: " code { "hollowcast fleet " (subject.dataset.url) } }
         }
-        @if fleet.is_by_own_clock { small { "Ages go by the clock of this service, because it may not write reports." } }
+        @if fleet.is_by_own_clock { small { "Ages are based on this instance's clock, because it lacks permission to write reports." } }
     }
 }
 
@@ -78,7 +78,7 @@ fn row(member: &Reader, is_signed: bool) -> Markup {
             td.n { (duration(Duration::from_secs(member.age_seconds), Units::Short)) " ago" }
             td {
                 @if let Some(stuck) = member.stuck { span.tag.alert { (sentence(stuck)) } " " }
-                @if member.version != member.target { "Version " (member.target) " is due" }
+                @if member.version != member.target { "Target is version " (member.target) }
                 @if let Some(error) = &member.last_error { small { bdi { (error) } } }
                 @match member.checks_signatures {
                     Some(true) => { small { "Checks signatures" } }
@@ -94,7 +94,7 @@ fn row(member: &Reader, is_signed: bool) -> Markup {
 fn nobody(subject: &Subject) -> Markup {
     html! {
         div.blank {
-            p.soft { "A consumer appears here if it has a name and may write to " code { "fleet/" } " of the dataset. To start one:" }
+            p.soft { "A consumer appears here if it has a name and permission to write to " code { "fleet/" } " in the dataset. To start a named consumer:" }
             pre tabindex="0" { "hollowcast watch " (subject.dataset.url) " --name probe" }
         }
     }

@@ -35,13 +35,13 @@ impl Frame {
                     script src=(SCRIPT.address()) defer {}
                 }
                 body {
-                    a.skip.unseen href="#main" { "To the content" }
+                    a.skip.unseen href="#main" { "Skip to content" }
                     header.bar { (self.breadcrumbs()) (self.live) }
                     main id="main" tabindex="-1" { (content) }
                     footer {
                         @if let Some(address) = &self.json {
                             @let json = address.json();
-                            "The same as JSON: " a href=(json) { code { "GET " (json) } }
+                            "View as JSON: " a href=(json) { code { "GET " (json) } }
                         }
                     }
                 }
@@ -57,7 +57,7 @@ impl Frame {
     fn breadcrumbs(&self) -> Markup {
         let current = |index| (index == self.trail.len()).then_some("page");
         html! {
-            nav aria-label="Where you are" {
+            nav aria-label="Breadcrumb" {
                 ol {
                     li {
                         a href="/" aria-current=[current(0)] {

@@ -28,7 +28,7 @@ pub(super) fn dataset_parts(dataset: &DatasetStatus, seen: u64, clock: Clock) ->
     let version = dataset.current.as_ref().map_or(0, |current| current.version);
     let news = (seen != 0 && version != seen).then(|| {
         html! {
-            p { "Consumers have version " (version) " now. You still see version " (seen) "." }
+            p { "The current version is now " (version) ". You are still viewing version " (seen) "." }
             // An empty address is that of the page itself.
             p { a href="" { "See version " (version) } }
         }
@@ -40,8 +40,8 @@ pub(super) fn dataset_parts(dataset: &DatasetStatus, seen: u64, clock: Clock) ->
 pub(super) fn all_parts(datasets: &[DatasetStatus], seen: u64, clock: Clock) -> Markup {
     let news = (seen != digest(datasets)).then(|| {
         html! {
-            p { "Something has happened since you opened this page." }
-            p { a href="" { "See it" } }
+            p { "There have been changes since you opened this page." }
+            p { a href="" { "Reload" } }
         }
     });
     parts(freshness(datasets, clock), news)

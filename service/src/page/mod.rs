@@ -85,7 +85,7 @@ pub fn router(datasets: Datasets) -> Router {
         .route("/{dataset}/{type}", get(records))
         .route("/{dataset}/{type}/{key}", get(record))
         .fallback(async || {
-            Failure::plain(StatusCode::NOT_FOUND, "Not found", html! { "This address leads nowhere." })
+            Failure::plain(StatusCode::NOT_FOUND, "Not found", html! { "There is no page at this address." })
         })
         .with_state(Guarded::new(datasets))
         .merge(assets::router())

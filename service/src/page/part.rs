@@ -10,8 +10,8 @@ use crate::read::HeldPart;
 pub(super) fn notice(held: &HeldPart) -> Markup {
     html! {
         div.notice {
-            p { "This service holds only part " (held.part) " of " (held.types.join(", ")) "." }
-            p.soft { "Records are counted in this part. Changes and the list of versions count all parts." }
+            p { "This instance serves only partition " (held.part) " of " (held.types.join(", ")) "." }
+            p.soft { "Record counts cover only this partition. Changes and the list of versions cover all partitions." }
         }
     }
 }
@@ -22,7 +22,7 @@ pub(super) fn lookup(subject: &Subject, type_name: &str) -> Markup {
         tab: Tab::Type(type_name),
         trail: vec![(type_name.to_owned(), subject.address(&[type_name]))],
         heading: html! { (type_name) },
-        answer: html! { "A part has no list and no search, but its records can be looked up by key." },
+        answer: html! { "You cannot list or search a partition, but you can look up its records by key." },
         notice: html! {},
         content: html! {
             form.search role="search" action=(Address::new(&[&subject.dataset.name, type_name])) {

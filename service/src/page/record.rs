@@ -82,7 +82,7 @@ impl Record<'_> {
     fn answer(&self, subject: &Subject) -> Markup {
         let when = |change: &RecordChange| subject.clock.date_in_sentence(change.at);
         if let Some((removal, _)) = self.removal() {
-            return html! { "Not there any more: version " (removal.version) " removed it " (when(removal)) "." };
+            return html! { "This record no longer exists: version " (removal.version) " removed it " (when(removal)) "." };
         }
         if self.content.is_none() {
             return html! { "Not in version " (self.version) "." };
@@ -96,9 +96,9 @@ impl Record<'_> {
             }
             @match first {
                 Some(RecordChange { change: Change::Oldest { .. }, version, .. }) => {
-                    "Here since version " (version) ", the oldest kept, or longer."
+                    "Present since at least version " (version) ", the oldest retained version."
                 }
-                Some(first) => { "Here since version " (first.version) "." }
+                Some(first) => { "Present since version " (first.version) "." }
                 None => {}
             }
         }
@@ -110,7 +110,7 @@ impl Record<'_> {
         let has_changes = changes.iter().any(Option::is_some);
         html! {
             section {
-                h2 id="fields" { @if self.content.is_none() { "As version " (version) " had it" } @else { "Version " (version) } }
+                h2 id="fields" { @if self.content.is_none() { "Last seen in version " (version) } @else { "Version " (version) } }
                 div.scroll tabindex="0" role="region" aria-labelledby="fields" {
                     table.tight.record {
                         thead {
@@ -155,7 +155,7 @@ impl Record<'_> {
                 ol.story { @for change in changes { (chapter(subject, change)) } }
                 @if !self.history.is_complete {
                     p.soft {
-                        "Older versions are not searched yet. "
+                        "Older versions have not been searched yet. "
                         a href=(address.clone().with("history", Some("all"))) { "Search all" }
                     }
                 }
@@ -187,7 +187,7 @@ fn told(change: &Change) -> Markup {
     match change {
         Change::Added { .. } => html! { p.added { "Added" } },
         Change::Removed { .. } => html! { p.removed { "Removed" } },
-        Change::Oldest { .. } => html! { p { "The oldest kept version has it already" } },
+        Change::Oldest { .. } => html! { p { "Already present in the oldest retained version" } },
         Change::Changed { fields } => {
             let differences: Vec<_> = fields.iter().flat_map(Difference::within).collect();
             html! {

@@ -40,7 +40,7 @@ impl Search<'_> {
             @if found.records.is_empty() { (self.nothing(found)) } @else { (table.render(self.subject, "Records")) }
             (self.pages(&address, found))
             (download(&address, found))
-            @if let Some(index) = &found.index { small { "Found by the index " code { (index) } "." } }
+            @if let Some(index) = &found.index { small { "Found using the index " code { (index) } "." } }
         };
         self.frame(&self.answer(found), content, Some(address.with("after", after.as_ref())))
     }
@@ -59,7 +59,7 @@ impl Search<'_> {
                 }
             }
         };
-        self.frame("The search is not understood.", content, None)
+        self.frame("The search is invalid.", content, None)
     }
 
     /// Returns the address of this search with another name for a field.
@@ -139,14 +139,14 @@ impl Search<'_> {
                     p { strong { "No match among these " (count(found.searched, "record")) "." } }
                 } @else {
                     p { strong { "No " (self.type_name) " matches " code { (json::start(&self.query.q, 200)) } "." } }
-                    p.soft { "All words must occur in the texts of a record, and all filters must hold. In filters, upper and lower case differ, except with ~=." }
+                    p.soft { "A record must contain every word and match every filter. All filters except ~= are case-sensitive." }
                 }
             }
         }
     }
 
     fn pages(&self, address: &Address, found: &RecordPage) -> Markup {
-        let label = if found.matches.is_none() { "Search on" } else { "Next page" };
+        let label = if found.matches.is_none() { "Continue searching" } else { "Next page" };
         html! {
             @if found.next.is_some() || self.query.after.is_some() {
                 nav.line aria-label="Pages" {

@@ -12,9 +12,9 @@ pub(super) fn holding(dataset: &DatasetStatus) -> Option<&Rollout> {
 /// Says where a rollout stands, such as "Version 5 on trial in canary".
 pub(super) fn headline(Rollout { version, ring, state, .. }: &Rollout) -> String {
     match state {
-        RolloutState::Running => format!("Version {version} on trial in {ring}"),
+        RolloutState::Running => format!("Version {version} rolling out to {ring}"),
         RolloutState::Halted => format!("Version {version} halted in {ring}"),
-        RolloutState::TakenBack => format!("Version {version} taken back from {ring}"),
+        RolloutState::TakenBack => format!("Version {version} aborted in {ring}"),
         RolloutState::Done => format!("Version {version} reached everyone"),
         RolloutState::Cancelled => format!("Rollout of version {version} cancelled"),
     }
@@ -30,19 +30,19 @@ pub(super) fn notice(dataset: &DatasetStatus) -> Markup {
     let Some(rollout) = &dataset.rollout else { return html! {} };
     let command = |verb| html! { code { "hollowcast rollout " (verb) " " (dataset.url) } };
     let advice = match rollout.state {
-        RolloutState::Running => html! { "To see what it waits for: " (command("status")) },
+        RolloutState::Running => html! { "To see what it is waiting for: " (command("status")) },
         RolloutState::Halted => {
-            html! { "To go on: " (command("promote")) br; "To return: " (command("back")) }
+            html! { "To resume: " (command("promote")) br; "To abort: " (command("back")) }
         }
         RolloutState::TakenBack if holding(dataset).is_some() => {
-            html! { "To see what follows: " (command("status")) }
+            html! { "To see what happens next: " (command("status")) }
         }
         _ => return html! {},
     };
     html! {
         div.notice.(colour(rollout)) {
             p { (headline(rollout)) @if !rollout.why.is_empty() { ": “" bdi { (rollout.why) } "”" } }
-            p { "The plan is " code { (rollout.plan) } ", and the version before is " (rollout.before) "." }
+            p { "The plan is " code { (rollout.plan) } ", and the previous version is " (rollout.before) "." }
             p { (advice) }
             @if !rollout.by.is_empty() { small { bdi { (rollout.by) } } }
         }

@@ -10,7 +10,7 @@ pub(super) fn section(rules: &KnownRules, clock: Clock) -> Markup {
     match rules {
         Ok(Some(revision)) if !revision.rules.is_empty() => html! {
             section {
-                h2 { "Rules for each version" }
+                h2 { "Validation rules" }
                 @for rule in &revision.rules { p { code { bdi { (rule) } } } }
                 small.soft {
                     "Set " (clock.date_in_sentence(revision.at.into())) " by " bdi { (revision.writer) }

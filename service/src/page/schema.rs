@@ -19,9 +19,9 @@ pub(super) fn page(subject: &Subject, schema: &DescribedSchema, readers: Option<
             @for record_type in &schema.types { (fields(record_type, schema.types.len() > 1)) }
             @if let Some(readers) = readers { (readers) }
             section {
-                h2 { "For services" }
-                p.soft { "The same schema in the language of Cap'n Proto, from which typed readers are generated." }
-                details { summary { "Show it" } pre tabindex="0" { (schema.text) } }
+                h2 { "Cap'n Proto schema" }
+                p.soft { "You can generate typed accessors for your services from this form of the schema." }
+                details { summary { "Show the schema" } pre tabindex="0" { (schema.text) } }
             }
         },
         has_search: false,
@@ -33,8 +33,8 @@ fn answer(types: &[DescribedType]) -> Markup {
     let [record_type] = types else { return html! { (count(types.len() as u64, "type")) "." } };
     html! {
         "One type, " (record_type.name) ", "
-        @if record_type.key.is_empty() { "without a key." } @else { "known by " (record_type.key.join(" and ")) "." }
-        @if let Some(size) = record_type.bytes_per_record { (format!(" {size:.1} bytes a record.")) }
+        @if record_type.key.is_empty() { "without a key." } @else { "with the key " (record_type.key.join(" and ")) "." }
+        @if let Some(size) = record_type.bytes_per_record { (format!(" {size:.1} bytes per record.")) }
     }
 }
 
@@ -64,7 +64,7 @@ fn fields(record_type: &DescribedType, has_heading: bool) -> Markup {
                 }
             }
             @if largest.is_none() && record_type.records > 0 {
-                small.soft data-again="3" { "The memory of each field is being measured, and appears here." }
+                small.soft data-again="3" { "The memory use of each field is being measured, and will appear here shortly." }
             }
         }
     }

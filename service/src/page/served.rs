@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hollowcast::log::LogEntry;
-use hollowcast_records::describe::holds::{DEFAULT_RING, author_of, reason_name};
+use hollowcast_records::describe::holds::{DEFAULT_RING, author_of, reason_text};
 use hollowcast_runtime::status::Consumers;
 use maud::{Markup, html};
 use serde_json::value::RawValue;
@@ -51,25 +51,25 @@ pub(super) fn notice(
                     p { "Not all consumers have the newest version." }
                 }
                 @if let Some(hold) = hold {
-                    p { "This service is held at version " (hold.version) ": " (hold.reason.name().replace('_', " ")) "." }
+                    p { "This instance is held at version " (hold.version) ": " (hold.reason.text()) "." }
                 }
                 @for ring in rings {
                     p {
                         @if ring.ring == DEFAULT_RING { "The default ring" } @else { "Ring " (ring.ring) }
                         " serves " (compared(ring.version().0)) ", from version " (ring.version())
-                        @if let Some(hold) = &ring.hold { " (" (reason_name(hold.reason)) " " bdi { (author_of(hold)) } ")" }
+                        @if let Some(hold) = &ring.hold { " (" (reason_text(hold.reason)) " " bdi { (author_of(hold)) } ")" }
                         "."
                     }
                 }
                 @if let Some(first) = delayed.first() {
                     p { "A consumer serves " (compared(first.version.0)) ": " bdi { (first.text) } "." }
-                    @if delayed.len() > 1 { p { (delayed.len()) " consumers are delayed in all." } }
+                    @if delayed.len() > 1 { p { (delayed.len()) " consumers are delayed in total." } }
                 }
                 @if subject.has_history { p { a href=(Address::new(&[&subject.dataset.name])) { "See what to do" } } }
             }
         }
         @if subject.has_history && consumers.is_none() {
-            div.unchecked { small { "Not checked: single consumers (their reports could not be read)" } }
+            div.unchecked { small { "Not checked: individual consumers (their reports could not be read)" } }
         }
     }
 }

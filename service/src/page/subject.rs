@@ -119,7 +119,7 @@ impl Subject {
             } @else {
                 div.notice.alert {
                     p { "No refresh has succeeded for " (self.clock.age(problem.since, Units::Long)) "." (still) }
-                    p { "New versions, holds and releases do not arrive here until one does." }
+                    p { "This instance will not see new versions, pins or rollouts until a refresh succeeds." }
                     small { code { (problem.message) } }
                 }
             }
@@ -131,7 +131,7 @@ impl Subject {
         html! {
             @if let (Some(version), Some(current)) = (self.version, current) && version != current {
                 div.notice {
-                    p { "You see version " (version) ". Consumers have version " (current) "." }
+                    p { "You are viewing version " (version) ". The current version is " (current) "." }
                     p { a href=(Address::new(&[&self.dataset.name])) { "See version " (current) } }
                 }
             }

@@ -113,7 +113,7 @@ fn an_undone_version_says_how_long_readers_had_it() {
         &timeline::Marks::default(),
         None,
     ));
-    assert!(shown.contains("Version 15 is 38 hours old. Consumers get the newest."), "{shown}");
+    assert!(shown.contains("Version 15 is 38 hours old. Consumers follow the newest version."), "{shown}");
     assert!(shown.contains("Release 14 Undone after 17 min"), "{shown}");
     assert!(shown.contains("Held at version 13 for 10 min: elevations are in metres"), "{shown}");
     assert!(!shown.contains("Release 13 Undone"), "{shown}");
@@ -144,8 +144,8 @@ fn a_version_that_was_taken_back_does_not_wait_for_an_unpin() {
         &timeline::Marks::default(),
         None,
     ));
-    assert!(shown.contains("A newer one was taken back."), "{shown}");
-    assert!(shown.contains("Release 15 Taken back") && !shown.contains("unpin"), "{shown}");
+    assert!(shown.contains("The rollout of a newer version was aborted."), "{shown}");
+    assert!(shown.contains("Release 15 Aborted") && !shown.contains("unpin"), "{shown}");
 }
 
 #[test]
@@ -190,7 +190,7 @@ fn a_single_changed_field_is_named() {
     let shown = text(difference::page(&subject(timeline.dataset.clone()), &difference, &timeline, None));
     assert!(shown.contains("Only elevation changed, in 26,886 of 28,291 records."), "{shown}");
     assert!(
-        shown.contains("Version 14 was undone by version 15. Consumers had it for 17 minutes."),
+        shown.contains("Version 14 was undone by version 15. Consumers served it for 17 minutes."),
         "{shown}"
     );
 }

@@ -64,15 +64,15 @@ fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
     };
     match (&dataset.hold, &dataset.problem, dataset.confirmed_at) {
         (Some(hold), ..) if hold.reason == HoldReason::TakenBack => {
-            html! { (age) ". A newer one was taken back." }
+            html! { (age) ". The rollout of a newer version was aborted." }
         }
         (Some(hold), ..) if hold.reason.is_of_rollout() => {
-            html! { (age) ". Other rings may have another one." }
+            html! { (age) ". Other rings may be serving a different version." }
         }
         (Some(_), ..) if dataset.newest > current.version => html! {
-            (age) ". Consumers are held there, and version " (dataset.newest) " waits."
+            (age) ". Consumers are held at this version, and version " (dataset.newest) " is waiting."
         },
-        (Some(_), ..) => html! { (age) ". Consumers are held there." },
+        (Some(_), ..) => html! { (age) ". Consumers are held at this version." },
         (None, Some(_), Some(time)) => html! {
             (age) ", and was the newest " (subject.clock.age(time, Units::Long)) " ago."
         },
@@ -81,7 +81,7 @@ fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
         }
         _ if found.findings.iter().any(|finding| finding.kind != "refused") => html! { (age) "." },
         _ => html! {
-            (age) ". Consumers get the newest." @if dataset.refusal.is_some() { " The last publish was refused." }
+            (age) ". Consumers follow the newest version." @if dataset.refusal.is_some() { " The last publish was refused." }
         },
     }
 }
@@ -89,19 +89,19 @@ fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
 fn facts(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {
     let dataset = &subject.dataset;
     let Some(current) = &dataset.current else { return html! {} };
-    let holder = match &dataset.hold {
-        Some(hold) => html! { span.held { bdi { (hold.by) } } },
-        None => html! { "Nobody" },
+    let updates = match &dataset.hold {
+        Some(hold) => html! { span.held { "Held by " bdi { (hold.by) } } },
+        None => html! { "Automatic" },
     };
     let mut facts = vec![
-        ("Consumers held by", holder),
+        ("Updates", updates),
         ("Records", html! { (number(counts::records(current))) }),
         ("In memory", html! { (bytes(dataset.memory_bytes)) }),
     ];
     if let Some(size) = sent_to_a_new_reader(&timeline.versions, current.version) {
-        facts.push(("Sent to a new consumer", html! { (bytes(size)) }));
+        facts.push(("Initial download", html! { (bytes(size)) }));
     }
-    facts.push(("Versions kept", html! { (timeline.oldest) " to " (dataset.newest) }));
+    facts.push(("Retained versions", html! { (timeline.oldest) " to " (dataset.newest) }));
     if let Some(signed) = &signers.newest {
         let key = signed.key_name.as_deref().unwrap_or("A removed key");
         let age = subject.clock.age(signed.at.into(), Units::Short);
@@ -166,8 +166,8 @@ fn versions(
                 thead {
                     tr {
                         th.n scope="col" { "Version" }
-                        th scope="col" { "Why and who" }
-                        @for name in ["Added", "Removed", "Changed", "Sent", "Records", "When, UTC"] {
+                        th scope="col" { "Message" }
+                        @for name in ["Added", "Removed", "Changed", "Sent", "Records", "Time (UTC)"] {
                             th.n scope="col" { (name) }
                         }
                     }
@@ -228,14 +228,14 @@ fn tags(subject: &Subject, timeline: &Timeline, version: &VersionSummary, marks:
         None => state == Some(RolloutState::TakenBack),
     };
     html! {
-        @if version.version == current { " " span.tag { "Consumers are here" } }
+        @if version.version == current { " " span.tag { "Current" } }
         @if marks.in_gaps.contains(&version.version) { " " span.tag.alert { "Not loadable" } }
-        @if is_taken_back { " " span.tag.alert { "Taken back" } }
+        @if is_taken_back { " " span.tag.alert { "Aborted" } }
         @match state {
-            Some(RolloutState::Running | RolloutState::Halted) => { " " span.tag.held { "On trial" } }
-            _ => { @if version.version > current && !is_taken_back { " " span.tag { "Waits" } } }
+            Some(RolloutState::Running | RolloutState::Halted) => { " " span.tag.held { "In rollout" } }
+            _ => { @if version.version > current && !is_taken_back { " " span.tag { "Waiting" } } }
         }
-        @if version.is_break { " " span.tag { "New schema" } }
+        @if version.is_break { " " span.tag { "Breaking change" } }
         @for (name, value) in version.tags.iter().filter(|(name, _)| *name != TAG) { " " span.tag { bdi { (name) @if !value.is_empty() { ": " (value) } } } }
         @if let Some(undo) = Undo::of(version, timeline) {
             " " span.tag.removed { "Undone" @if let Some(lasted) = undo.lasted { " after " (duration(lasted, Units::Short)) } }

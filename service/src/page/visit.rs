@@ -116,7 +116,7 @@ impl FromRequestParts<Guarded> for Visit {
     async fn from_request_parts(parts: &mut Parts, state: &Guarded) -> Result<Self, Failure> {
         let Ok(datasets) = Visible::from_request_parts(parts, state).await;
         let unreadable =
-            |reason: String| Failure::plain(StatusCode::BAD_REQUEST, "Not understood", html! { (reason) });
+            |reason: String| Failure::plain(StatusCode::BAD_REQUEST, "Invalid request", html! { (reason) });
         let Path(mut names): Path<Names> =
             Path::from_request_parts(parts, &()).await.map_err(|error| unreadable(error.body_text()))?;
         let Query(mut parameters): Query<Parameters> =
@@ -149,7 +149,7 @@ impl FromRequestParts<Guarded> for Visit {
 fn others(name: &str, known: &[String]) -> Markup {
     html! {
         "There is no dataset " bdi { (name) } ". This service has"
-        @if known.is_empty() { " none for you" }
+        @if known.is_empty() { " no datasets that you can access" }
         @for (index, name) in known.iter().enumerate() {
             @if index > 0 { "," } " " a href=(Address::new(&[name])) { (name) }
         }

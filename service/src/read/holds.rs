@@ -18,6 +18,17 @@ impl HoldReason {
         }
     }
 
+    /// Returns the words for people.
+    pub(crate) fn text(self) -> &'static str {
+        match self {
+            Self::Pinned => "pinned",
+            Self::HeldBack => "held back",
+            Self::RollingOut => "rolling out",
+            Self::Halted => "halted",
+            Self::TakenBack => "aborted",
+        }
+    }
+
     pub(crate) fn is_of_rollout(self) -> bool {
         !matches!(self, Self::Pinned | Self::HeldBack)
     }

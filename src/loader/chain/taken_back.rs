@@ -46,12 +46,9 @@ impl fmt::Display for TakenBack {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { version, original, instead } = self;
         if version == original {
-            write!(out, "version {version} was taken back")?;
+            write!(out, "version {version} was aborted")?;
         } else {
-            write!(
-                out,
-                "version {version} has the same records as version {original}, which was taken back"
-            )?;
+            write!(out, "version {version} has the same records as version {original}, which was aborted")?;
         }
         write!(out, ", and consumers served version {instead} instead")
     }

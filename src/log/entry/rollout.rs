@@ -76,7 +76,7 @@ impl Rollout {
 
 impl fmt::Display for Rollout {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "the rollout of version {} is {}", self.version.version, self.state)?;
+        write!(out, "the rollout of version {} is {}", self.version.version, self.state.text())?;
         if self.is_active() {
             write!(out, " in ring {}", ring_label(&self.stage().ring))?;
         }
@@ -84,15 +84,25 @@ impl fmt::Display for Rollout {
     }
 }
 
-impl fmt::Display for RolloutState {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(match self {
+impl RolloutState {
+    /// Returns the word for people.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn text(self) -> &'static str {
+        match self {
             Self::Running => "running",
             Self::Halted => "halted",
-            Self::TakenBack => "taken back",
+            Self::TakenBack => "aborted",
             Self::Done => "done",
             Self::Cancelled => "cancelled",
-        })
+        }
+    }
+}
+
+/// Writes the name in JSON, which programs compare.
+impl fmt::Display for RolloutState {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(if *self == Self::TakenBack { "taken back" } else { self.text() })
     }
 }
 

@@ -137,7 +137,7 @@ fn only_a_person_begins_again_after_three_were_taken_back_r8() {
         BEGUN,
         ("commit", "canary=2 10%=1 100%=1 RollingOut"),
         ("back", "100%=1 TakenBack"),
-        ("unpin 100%", "version 2 was taken back"),
+        ("unpin 100%", "version 2 was aborted"),
         ("commit", "canary=4 10%=1 100%=1 RollingOut"),
         ("back", "100%=1 TakenBack"),
         ("commit eu,100%", "eu=5 100%=1 RollingOut"),

@@ -2,6 +2,7 @@
 //!
 //! The help of a program groups its commands by task. The help of a command has its own options first, and the global ones
 //! last. `--help` prints the whole doc comment of an option, and `-h` the part that fits on one line.
+//! A command with many options shows only the common options in `-h`.
 
 mod check;
 mod short;

@@ -9,7 +9,7 @@ use std::mem::take;
 use clap::builder::PossibleValue;
 use clap::{Arg, ArgAction, Command};
 
-use super::WIDTH;
+use super::{GLOBAL_OPTIONS, WIDTH};
 
 /// The spaces before a name and after it.
 const MARGINS: usize = 4;
@@ -28,6 +28,7 @@ pub(super) fn shortened(mut command: Command) -> Command {
         command =
             command.after_help(text.lines().take(heading + 1 + EXAMPLES).collect::<Vec<_>>().join("\n"));
     }
+    command = with_common_options(command);
     // Clap aligns the descriptions of each section by its longest name.
     let section = |option: &Arg| (option.is_positional(), option.get_help_heading().map(str::to_owned));
     let mut widths = HashMap::new();
@@ -43,6 +44,28 @@ pub(super) fn shortened(mut command: Command) -> Command {
         let line = description(&option, WIDTH.saturating_sub(width + MARGINS));
         option.help(line).hide_env(true).hide_default_value(true).hide_possible_values(true)
     })
+}
+
+/// If `-h` shows only some options of a heading, puts all that it shows under one heading, and points to the rest.
+fn with_common_options(command: Command) -> Command {
+    let is_own = |option: &Arg| {
+        !option.is_positional() && !option.is_hide_set() && option.get_help_heading() != Some(GLOBAL_OPTIONS)
+    };
+    let (rare, common): (Vec<&Arg>, Vec<&Arg>) = command
+        .get_arguments()
+        .filter(|option| is_own(option))
+        .partition(|option| option.is_hide_short_help_set());
+    let shares_heading =
+        |option: &&Arg| common.iter().any(|other| other.get_help_heading() == option.get_help_heading());
+    if !rare.iter().any(shares_heading) {
+        return command;
+    }
+    let name = command.get_bin_name().unwrap_or(command.get_name());
+    let pointer = format!("`{name} --help` lists {} more options.", rare.len());
+    let end = command.get_after_help().map_or(pointer.clone(), |examples| format!("{examples}\n\n{pointer}"));
+    command
+        .after_help(end)
+        .mut_args(|option| if is_own(&option) { option.help_heading("Common options") } else { option })
 }
 
 /// Returns the length of the longest name of a command below `command`.

@@ -28,7 +28,7 @@ use crate::output::{message, print, print_json, print_table};
 /// the first publication and at any time after it: the objects that it writes are in a folder of their own, and are deleted at the end. With --bus, the
 /// last announcement is repeated.
 ///
-/// For a mirror, it also tells its age, and fails if a new host could not start from it.
+/// For a mirror, it also reports the mirror's age, and fails if a new host could not start from it.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast check ./data/airports

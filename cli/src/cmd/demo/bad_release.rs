@@ -31,7 +31,7 @@ pub(super) async fn roll_out(folder: &Path, consumer: &mut ConsumerProcess, good
     canary.reaches(good).await?;
     let returned = published.elapsed().as_millis();
     say(&format!(
-        "  After `publish`: at the canary in {reached} ms, complaint at {complained} ms, taken back at {taken_back} ms, canary well again at {returned} ms."
+        "  After `publish`: at the canary in {reached} ms, complaint at {complained} ms, aborted at {taken_back} ms, canary recovered at {returned} ms."
     ))?;
     say("  The other consumer never had the release:")?;
     consumer.draw_map().await?;

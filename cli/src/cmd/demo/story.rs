@@ -55,7 +55,7 @@ pub(super) async fn run_tour(folder: &Path) -> Result<()> {
     heading("8. After all this, every stored version is intact")?;
     run(&tour, &["verify", &dataset_of(&tour)]).await?;
 
-    heading("9. A bad release reaches the canary alone, and is taken back")?;
+    heading("9. A bad release reaches only the canary, and is aborted")?;
     bad_release::roll_out(folder, &mut consumer, ROLLED_BACK + 2).await?;
     consumer.0.stop().await?;
     farewell(&tour)

@@ -34,8 +34,8 @@ const MOST_NAMES: usize = 8;
 
 /// Write typed accessors for a program in Go, Java or Node.js
 ///
-/// The code finds its fields by name, so it also reads later versions with new fields. Its check refuses a version that drops, renames or
-/// changes a field, and names that field.
+/// The code finds its fields by name, so it also reads later versions with new fields. The generated schema check
+/// refuses a version that drops, renames or changes a field, and names that field.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast generate go ./data/airports --out internal/airports

@@ -21,6 +21,7 @@ use hollowcast_records::publication::{
 };
 
 use crate::arguments::{Common, DatasetUrl};
+use crate::command_line::hidden_unless;
 use crate::describe::columns::changed_types;
 use crate::exit::Usage;
 use crate::output::message;
@@ -36,11 +37,17 @@ const FILES: &str = "Reading the files";
 const COLUMNS: &str = "Columns and values";
 /// The heading that the flags of `Checks` and `Rules` have too.
 const CHECKS: &str = "Validation";
+/// The options that `-h` shows.
+const COMMON_OPTIONS: &[&str] = &[
+    "type", "key", "column", "schema", "upsert", "delete", "format", "null", "omit", "message", "dry-run",
+    "plan",
+];
 
 /// Publish files as the next version
 ///
-/// The files of a type contain all of its records; records that are missing from them are removed. Types without a file do not change. Supported formats
-/// are CSV, TSV, Excel workbooks (`.xlsx`), JSON lines, JSON arrays and Parquet, optionally compressed (`.gz`, `.zst`, `.zip`). `-` reads standard input.
+/// The files for a type must contain all of its records, because any record that is missing from them is removed. Types
+/// without a file do not change. Supported formats are CSV, TSV, Excel workbooks (`.xlsx`), JSON lines, JSON arrays and
+/// Parquet, optionally compressed (`.gz`, `.zst`, `.zip`). `-` reads standard input.
 ///
 /// A FILE can also be a folder, a pattern, or a URL such as `s3://bucket/path`. A folder `country=DE` in its path adds the column `country`. A zip archive is
 /// read like a folder, and `feed.zip/stops.txt` names one of its files.
@@ -55,6 +62,7 @@ const CHECKS: &str = "Validation";
     // The usage that clap derives from the group shows the files before the URL.
     override_usage = "hollowcast publish [OPTIONS] <URL> [[TYPE=]FILE]...",
     group = ArgGroup::new("what").required(true).multiple(true).args(["files", "from", "upsert", "merge", "delete", "drop_type", "reference", "stored_types"]),
+    mut_args = hidden_unless(COMMON_OPTIONS),
     after_help = "Examples:
   hollowcast publish ./data/airports airports.csv --type Airport --key icao
   hollowcast publish ./data/airports airports-march.csv.zst --tag release=20260304
@@ -92,10 +100,11 @@ pub struct Publish {
     /// The dataset, which is created if it does not exist
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Files with all records of their types
+    /// Input files, which together contain all records of their types
     #[arg(value_name = "[TYPE=]FILE", conflicts_with_all = ["upsert", "merge", "delete"], value_parser = typed_path())]
     files: Vec<TypedPath>,
-    /// Type of the files without TYPE=; required for the first version, unless the schema has only one type
+    /// Name of the record type, such as Airport; applies to files without a TYPE= prefix. The first version needs it,
+    /// unless the schema has only one type
     #[arg(long = "type", value_name = "TYPE", help_heading = TYPES)]
     type_name: Option<String>,
     /// Key columns, in key order; required for a new type, unless there is a --schema or --no-key
@@ -104,10 +113,11 @@ pub struct Publish {
     /// Allow new types without a key; their records cannot be looked up, changed or deleted one by one
     #[arg(long, help_heading = TYPES)]
     no_key: bool,
-    /// Type of a column instead of the inferred one, such as price=Float64 or zip=Text; can be repeated
+    /// Override the inferred type of a column, such as price=Float64 or zip=Text; can be repeated
     ///
-    /// The kinds are Text, Bool, Float32, Float64, Int8 to Int64, UInt8 to UInt64, and Data (base64). Write `address.zip` for a member of an object, and
-    /// `prices[]` for the elements of a list. Text takes any value as its text.
+    /// The kinds are Text, Bool, Float32, Float64, Int8 to Int64, UInt8 to UInt64, and Data (base64). Write
+    /// `address.zip` for a member of an object, and `prices[]` for the elements of a list. Text stores any value as a
+    /// string.
     ///
     /// The logical types timestamp, date, time, duration(ms), decimal(9,2), decimal, uuid, ip and network are checked, and compared by value: at=timestamp. The kind map
     /// stores an object with any keys, and json a value of any shape. Later files need not repeat these.
@@ -153,7 +163,8 @@ pub struct Publish {
     keep_type: Vec<String>,
     /// Records to add or replace by key; all other records stay
     ///
-    /// A record is replaced as a whole, so it needs all top-level fields that the dataset fills, unless --allow-missing is passed.
+    /// A record is replaced as a whole, so it needs all top-level fields that the dataset populates, unless
+    /// --allow-missing is passed.
     #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path(), help_heading = CHANGES)]
     upsert: Vec<TypedPath>,
     /// Fields to change by key; all other fields and records stay
@@ -176,7 +187,7 @@ pub struct Publish {
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER", help_heading = FILES)]
     delimiter: Option<Delimiter>,
-    /// A cell of a table that stands for null, such as NA or '\N', or people=NA for one column; can be repeated
+    /// Cell value that means null, such as NA or '\N', or people=NA for one column; can be repeated
     #[arg(long, value_name = "[COLUMN=]CELL", help_heading = FILES)]
     null: Vec<String>,
     #[command(flatten, next_help_heading = FILES)]
@@ -196,10 +207,11 @@ pub struct Publish {
     version: VersionArgs,
     /// Allow files without all columns of the dataset; missing values become null or the default
     ///
-    /// Pass it once: later versions may lack the same columns, and the loss of another one is still refused. For a renamed column, use --fill.
+    /// You only need to pass this once. Later versions may lack the same columns, but a file that loses another column
+    /// is still refused. For a renamed column, use --fill.
     #[arg(long, help_heading = CHECKS)]
     allow_missing: bool,
-    /// Allow files without records; they are otherwise refused if the dataset has some
+    /// Allow files without records; by default, an empty file is refused if the dataset has records
     #[arg(long, help_heading = CHECKS)]
     allow_empty: bool,
     /// Accept a breaking change in the files or schema; also accept a newest version that cannot be read

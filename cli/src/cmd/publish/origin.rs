@@ -29,7 +29,7 @@ const VERSION_TAG: &str = "hollowcast.from_version";
 
 /// The dataset whose records are published.
 #[derive(Args, Debug)]
-#[command(next_help_heading = "A dataset instead of files")]
+#[command(next_help_heading = "Publishing from another dataset")]
 pub(super) struct OriginArgs {
     /// Publish the records and the schema of this dataset, such as staging
     ///
@@ -38,7 +38,7 @@ pub(super) struct OriginArgs {
     pub(super) url: Option<DatasetUrl>,
     /// Version of the source: a number, `latest`, `previous` or a time [default: the newest, unless its consumers are held at another]
     ///
-    /// A version that was taken back in the source can only be named by its number.
+    /// To copy a version that was aborted in the source, give its number.
     #[arg(long, alias = "version", value_name = "VERSION", requires = "from", conflicts_with_all = options_for_files())]
     from_version: Option<VersionName>,
     /// Like --store-option, but only for the source

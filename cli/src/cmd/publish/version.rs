@@ -37,13 +37,14 @@ const ROLLOUT: &str = "Release to consumers";
 #[derive(Args, Debug)]
 #[command(next_help_heading = VERSION)]
 pub(in crate::cmd) struct VersionArgs {
-    /// Why the version is published; `versions`, `log` and `history` show it
+    /// Message to store with the version; `versions`, `log` and `history` show it
     #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
     message: String,
     /// A tag to store with the version; can be repeated
     #[arg(long = "tag", value_name = "NAME=VALUE", value_parser = name_and_value)]
     tags: Vec<(String, String)>,
-    /// Only print what would happen: how many records would change, and which checks would fail. This also works while a producer is running
+    /// Only print what would happen: how many records would change, and which validation rules would fail. This also
+    /// works while a producer is running
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Publish, but keep consumers at their version; they move after `unpin` or `rollout start`. `log` and `versions` show the reason WHY

@@ -15,10 +15,11 @@ use clap::{Args, Subcommand};
 use crate::arguments::Common;
 pub(super) use plan::StagingArgs;
 
-/// Run canary rollouts: release versions ring by ring, and roll back bad ones
+/// Run canary rollouts: release versions ring by ring, and abort bad releases
 ///
-/// A plan such as canary:10m,10%:20m,100% gives a version to the consumers of the ring canary for 10 minutes, then to a tenth of all hosts for 20 minutes,
-/// then to everyone. `publish --plan` or a policy begins a rollout. A controller, `rollout run` or `produce`, advances it or rolls it back.
+/// A plan such as canary:10m,10%:20m,100% gives a version to the consumers of the ring canary for 10 minutes, then to a
+/// tenth of all hosts for 20 minutes, then to everyone. `publish --plan` or a policy begins a rollout. A controller,
+/// `rollout run` or `produce`, advances or aborts it.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast rollout policy ./data/airports --plan canary:10m,10%:20m,100%
@@ -44,9 +45,10 @@ enum Action {
     #[command(after_help = "Examples:
   hollowcast rollout halt ./data/airports --message 'latency has doubled'")]
     Halt(steer::Reasoned),
-    /// Take the version back: return all rings to the one before it. This also works right after its rollout
+    /// Abort the rollout: return all rings to the previous version. This also works right after a rollout has finished
     ///
-    /// The next version begins a new rollout, and may carry the same data. `pin` holds consumers until the source is corrected.
+    /// The next version begins a new rollout, and may contain the same bad data. Use `pin` to hold consumers until you
+    /// have corrected the source.
     #[command(after_help = "Examples:
   hollowcast rollout back ./data/airports --message 'wrong runways'")]
     Back(steer::Reasoned),

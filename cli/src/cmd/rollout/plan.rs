@@ -12,7 +12,8 @@ pub(super) struct PlanArgs {
     /// Canary rollout plan of rings and wait times, such as canary:10m,10%:20m,100%; upgrade all consumers before the first rollout
     #[arg(long, value_name = "RING:WAIT,...")]
     plan: Option<Plan>,
-    /// Rollout gates for each ring: `reports` of consumers, and those in the controller's configuration; or `none` [default: reports]
+    /// Rollout gates for each ring: `reports` (the reports of consumers), any gate in the controller's configuration,
+    /// or `none` [default: reports]
     #[arg(long, value_name = "NAME,...", value_delimiter = ',', requires = "plan")]
     checks: Vec<String>,
 }

@@ -15,14 +15,14 @@ use crate::describe::rollouts::outlook;
 use crate::exit::Usage;
 use crate::output::message;
 
-/// Run a controller that advances rollouts and rolls back bad versions; a rollout advances when its wait time is over and its gates pass
+/// Run a controller that advances or aborts rollouts; a rollout advances when its wait time is over and its gates pass
 ///
-/// Prints a line for each change; with --json, the output of `rollout status`. Several controllers may run at the same time, and each may be ended at any
-/// time. A new controller counts the current wait from its beginning.
+/// Prints a line for each change; with --json, the output of `rollout status`. Several controllers may run at the same
+/// time, and you can stop any of them at any time. A new controller restarts the current wait.
 #[derive(Args, Debug)]
 #[command(after_help = "Exit status with --until-done:
   0 the version has reached everyone
-  8 the version, or the one that it waited behind, was rolled back
+  8 the version, or the one that it waited behind, was aborted
   9 manual action is needed: the rollout is halted, or consumers are pinned or held back
 
 Examples:

@@ -24,7 +24,8 @@ use crate::session::operator;
 
 #[derive(Args, Debug)]
 pub(super) struct ServiceArgs {
-    /// The configuration file, with Prometheus and webhook checks; service/rollout.toml in the repository explains all keys
+    /// The configuration file, with Prometheus and webhook gates; service/rollout.toml in the repository explains all
+    /// keys
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Answer /metrics, /healthz and /readyz at this address, such as 0.0.0.0:9090

@@ -16,9 +16,9 @@ use crate::describe::holds::{DEFAULT_RING, author_of, rings_json};
 use crate::describe::mirrors::warn_if_stopped;
 use crate::describe::rollouts::{outlook, plan_json, plan_text, rollout_json, situation};
 use crate::exit;
-use crate::output::{counted, print, print_json, time};
+use crate::output::{print, print_json, time};
 
-/// Show the version of each ring, and what the rollout waits for
+/// Show the version of each ring, and what the rollout is waiting for
 ///
 /// With --json, "controller" is null unless a controller is evaluating an active rollout.
 #[derive(Args, Debug)]
@@ -75,8 +75,11 @@ fn facts(entry: &LogEntry) -> Vec<(String, String)> {
     let mut facts = vec![("policy".to_owned(), entry.policy.as_ref().map_or("none".to_owned(), plan_text))];
     facts.extend(entry.rollout.iter().map(|rollout| {
         let (before, version) = (rollout.before.version, rollout.version.version);
-        let text =
-            format!("{}, version {before} to {version} by {}", rollout.state, plan_text(&rollout.plan));
+        let text = format!(
+            "{}, version {before} to {version}, plan {}",
+            rollout.state.text(),
+            plan_text(&rollout.plan)
+        );
         (format!("rollout {}", rollout.number), text)
     }));
     let stages = entry.rollout.as_ref().map_or(&[][..], |rollout| rollout.plan.stages());
@@ -93,7 +96,7 @@ fn facts(entry: &LogEntry) -> Vec<(String, String)> {
         ));
     }
     if let held @ 1.. = entry.held_versions() {
-        facts.push(("holds keep".to_owned(), counted(held, "version", "versions")));
+        facts.push(("held versions".to_owned(), held.to_string()));
     }
     facts
 }
@@ -118,8 +121,8 @@ pub(super) fn wait_text(assessment: &Assessment) -> String {
 
 pub(super) fn verdict_text(check: &str, verdict: &Verdict) -> String {
     match name_and_reason(verdict) {
-        (name, None) => format!("check {check} says {name}"),
-        (name, Some(reason)) => format!("check {check} says {name}: {}", escaped(reason)),
+        (name, None) => format!("gate {check} says {name}"),
+        (name, Some(reason)) => format!("gate {check} says {name}: {}", escaped(reason)),
     }
 }
 

@@ -35,7 +35,7 @@ pub(super) struct Policy {
     off: bool,
 }
 
-/// Begin a rollout of the newest version; use it after `publish --hold-back`, or after a take-back
+/// Begin a rollout of the newest version; use it after `publish --hold-back`, or after an aborted rollout
 ///
 /// Without --plan, it follows the policy, or else the plan of the last rollout.
 #[derive(Args, Debug)]

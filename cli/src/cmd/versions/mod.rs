@@ -23,12 +23,14 @@ use row::{COLUMNS, Marks, OPTIONAL, Row};
 
 /// List the versions, newest first
 ///
-/// CHANGES counts the records that were added (+), removed (-) and changed (~). The target is the version that consumers move to. A break is a version
-/// without a delta, and a late snapshot was added after its version. Below the list are the attempts to publish the next version that failed validation.
+/// CHANGES counts the records that were added (+), removed (-) and changed (~). The target is the version that
+/// consumers move to. A breaking change is a version without a delta, and a late snapshot is a snapshot that was added
+/// after its version was published. Below the list are the attempts to publish the next version that failed validation.
 ///
-/// With --json, a version also has its parent, its epoch, its fingerprint, and the rings whose target it is; ring "" is the default ring. Its `refusals`
-/// are the refused attempts to publish the version after it. It is `unchecked` if the dataset had rules, and its writer did not run them.
-/// It is `taken_back` if a rollout took it back, and none was finished later.
+/// With --json, a version also has its parent, its epoch, its fingerprint, and the rings whose target it is; ring "" is
+/// the default ring. Its `refusals` are the refused attempts to publish the version after it. It is `unchecked` if the
+/// dataset had rules, and its writer did not run them. It is `taken_back` if its rollout was aborted, and no later
+/// rollout of it has finished.
 ///
 /// A version that is marked "not loadable" lies in a gap above an old pin; its `loadable` is false, and `pin` and `rollback` refuse it.
 ///

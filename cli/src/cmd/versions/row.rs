@@ -10,7 +10,7 @@ use hollowcast::tools::Refusal;
 use serde_json::{Map, Value, json};
 
 use crate::describe::authors::{changes_json, changes_text};
-use crate::describe::holds::{DEFAULT_RING, hold_json, reason_name};
+use crate::describe::holds::{DEFAULT_RING, hold_json, reason_text};
 use crate::describe::listing::Listed;
 use crate::describe::refusals::{refusal_json, refused_after};
 use crate::describe::rollouts::rollout_json;
@@ -125,19 +125,19 @@ impl<'m> Row<'m> {
                 format!("ring {}", target.ring)
             });
             let by_person = target.hold.iter().filter(|hold| !hold.reason.is_of_rollout());
-            notes.extend(by_person.map(|hold| reason_name(hold.reason).to_owned()));
+            notes.extend(by_person.map(|hold| reason_text(hold.reason).to_owned()));
         }
-        notes.extend(self.marks.is_taken_back.then(|| "rollout taken back".to_owned()));
+        notes.extend(self.marks.is_taken_back.then(|| "rollout aborted".to_owned()));
         let state = self.rollout.map(|rollout| rollout.state);
         let other = state.filter(|state| !matches!(state, RolloutState::Done | RolloutState::TakenBack));
         notes.extend(other.map(|state| format!("rollout {state}")));
-        notes.extend(self.is_break().then(|| "break".to_owned()));
+        notes.extend(self.is_break().then(|| "breaking change".to_owned()));
         notes.extend(self.has_late_snapshot().then(|| "late snapshot".to_owned()));
         notes.extend(self.marks.evades_rules.then(|| "not checked by the rules".to_owned()));
         let is_packed = self.manifest.has_packed_snapshots() && self.snapshot_bytes().is_some();
         notes.extend(is_packed.then(|| "packed".to_owned()));
         let parts = self.manifest.parts.count();
-        notes.extend((parts > 1).then(|| format!("{parts} parts")));
+        notes.extend((parts > 1).then(|| format!("{parts} partitions")));
         notes
     }
 }
@@ -290,7 +290,7 @@ mod tests {
         let row = |manifest| Row::new(manifest, &entry, &[], Marks::default());
         assert_eq!(row(&first).notes(), Vec::<String>::new(), "the first version is not a break");
         assert_eq!(row(&second).notes(), ["ring canary", "pinned", "late snapshot"]);
-        assert_eq!(row(&third).notes(), ["target", "break"]);
+        assert_eq!(row(&third).notes(), ["target", "breaking change"]);
         let second = row(&second).json();
         assert_eq!(second["bytes"], json!({"snapshot": 70, "delta": 9, "reverse": 9}));
         let hold = json!({"reason": "pinned", "by": "ops", "why": "review"});

@@ -208,20 +208,20 @@ mod busy {
             .unwrap();
         for (path, status, text) in [
             ("/", 200, "Records and memory of airports"),
-            ("/airports", 200, "count all parts"),
+            ("/airports", 200, "cover all partitions"),
             ("/airports/schema", 200, "Item"),
             ("/airports/fleet", 200, "Fleet"),
             ("/airports/Item", 200, "Look up"),
             (&format!("/airports/Item/{present}"), 200, &format!("Item {present} of")),
             (&format!("/airports/Item/{absent}"), 404, "Not in the current version"),
-            (&format!("/airports/Item/{}", foreign[0]), 421, "holds part 0/2"),
+            (&format!("/airports/Item/{}", foreign[0]), 421, "serves partition 0/2"),
             ("/airports/diff/2/3", 501, "href=\"/airports/diff/2/3?type=Shop\""),
             ("/airports/diff/2/3?type=Shop", 200, "Only sales changed"),
             ("/airports/Shop", 200, "2 records"),
             ("/airports/Shop/1", 200, "History"),
         ] {
             let page = port.get(path, "");
-            let is_right = page.body.contains(text) && page.body.contains("only part 1/2 of Item");
+            let is_right = page.body.contains(text) && page.body.contains("only partition 1/2 of Item");
             assert!(page.status == status && is_right, "{path}: {page:?}");
         }
         assert_eq!(port.get("/airports/Item?q=7", "").header("location"), Some("/airports/item/7"));

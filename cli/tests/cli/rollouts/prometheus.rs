@@ -69,8 +69,8 @@ mod busy {
         let (_sandbox, controller) = control(cases.len(), &format!("url = '{url}'"), &[]);
         for (number, (_, reason)) in cases.iter().enumerate() {
             controller.logs(&match reason {
-                Some(reason) => format!("check q{number} says wait: the answer is incomplete: {reason}"),
-                None => format!("check q{number} says proceed"),
+                Some(reason) => format!("gate q{number} says wait: the answer is incomplete: {reason}"),
+                None => format!("gate q{number} says proceed"),
             });
         }
         controller.logs("dial tcp 192.0.2.7:10901: refused");
@@ -90,7 +90,7 @@ mod busy {
     fn the_query_string_of_the_url_is_kept() {
         let (url, heads) = server(vec![answer("0", json!({}))]);
         let (_sandbox, controller) = control(1, &format!("url = '{url}/prom/?dedup=true'"), &[]);
-        controller.logs("check q0 says proceed");
+        controller.logs("gate q0 says proceed");
         assert_eq!(heads.lock().unwrap()[0], "GET /prom/api/v1/query?dedup=true&query=0 HTTP/1.1");
     }
 

@@ -33,31 +33,33 @@ pub use unique::Unique;
 #[cfg_attr(feature = "clap", command(next_help_heading = "Validation"))]
 #[non_exhaustive]
 pub struct Rules {
-    /// Limit the number of removed keys; added ones do not make up for them: `10%`, `1000`, `Airport=10%`
+    /// Limit the number of removed keys; added keys do not offset them: `10%`, `1000`, `Airport=10%`
     ///
     /// Deletions count too. As an option of a writer, a limit above half also allows complete files to remove that many keys.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]LIMIT"))]
     pub max_removed: Vec<MaxRemoved>,
     /// Refuse records that fail this filter of `find`: `price>0`, `Item:name!=null`; can be repeated
     ///
-    /// The filter must hold for every element of a list, so an empty list passes. Null breaks `price>0`, but not `price!=0`. With complete files, all
-    /// records are checked; with changes, only the added and changed ones. A rule without a type applies to each type that has the field.
+    /// The filter must hold for every element of a list, so an empty list passes. Null fails `price>0`, but not
+    /// `price!=0`. With complete files, all records are checked; with incremental updates, only the added and changed
+    /// records are. A rule without a type applies to each type that has the field.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FILTER"))]
     pub require: Vec<Require>,
     /// Limit the number of records in which a field changes: `price=20%`, `Item:price=1000`; can be repeated
     ///
-    /// Only records that both versions have count.
+    /// Only records that exist in both versions are counted.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD=LIMIT"))]
     pub max_field_change: Vec<MaxFieldChange>,
     /// Refuse duplicates in a field or a group of fields: `sku`, `Item:shop,sku`; can be repeated
     ///
-    /// Null is no duplicate. All records are read, also for a change of a few.
+    /// Nulls do not count as duplicates. This rule reads all records, even if only a few have changed.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD,..."))]
     pub unique: Vec<Unique>,
     /// Refuse periods that overlap: `sku,from,to`, `Price:sku,from,until:exclusive`; can be repeated
     ///
-    /// The last two fields are the ends of a period, and only records with the same values in the fields before them are compared. Both ends belong
-    /// to a period, unless `:exclusive` follows their field. A null end is open. All records are read, also for a change of a few.
+    /// The last two fields are the ends of a period, and only records with the same values in the fields before them
+    /// are compared. Both ends belong to a period, unless `:exclusive` follows their field. A null end is open. This
+    /// rule reads all records, even if only a few have changed.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD,..."))]
     pub no_overlap: Vec<NoOverlap>,
 }

@@ -55,7 +55,9 @@ async fn waiting_outlasts_a_running_rollout_but_no_other_semantics_16() {
     world.operator().halt("odd").await.unwrap();
     assert!(wait().await.unwrap().unwrap_err().to_string().contains("ops halted a rollout"));
     world.operator().take_back("bad").await.unwrap();
-    assert!(wait().await.unwrap().unwrap_err().to_string().contains("ops took a newer version back"));
+    assert!(
+        wait().await.unwrap().unwrap_err().to_string().contains("ops aborted the rollout of a newer version")
+    );
     world.publish().await;
     world.operator().promote("").await.unwrap();
     assert_eq!(wait().await.unwrap().unwrap().len(), 3);
