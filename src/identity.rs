@@ -1,5 +1,10 @@
 //! The name under which this process writes to datasets, for people who read the log or a list of versions.
 
+use crate::environment::{Random, SystemRandom};
+
+/// The beginning of a random name of a host. Sixteen hex digits follow.
+const RANDOM_HOST: &str = "localhost-";
+
 /// Returns user and host of this process, such as `importer@jobs-2`; only the host if the system names no user, as in many containers.
 ///
 /// The variable `HOLLOWCAST_HOST` replaces the name of the host, which says little in a container.
@@ -21,6 +26,17 @@ fn name(variable: impl Fn(&str) -> Option<String>, system_host: String) -> Strin
         Some(user) => format!("{user}@{host}"),
         None => host,
     }
+}
+
+/// Returns a new name for a host that has none of its own.
+pub(crate) fn random_host() -> String {
+    format!("{RANDOM_HOST}{:016x}", SystemRandom.next_u64())
+}
+
+/// Tells whether [`random_host`] could have returned `name`.
+pub(crate) fn is_random_host(name: &str) -> bool {
+    let digits = name.strip_prefix(RANDOM_HOST).unwrap_or_default();
+    digits.len() == 16 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
 
 /// Returns the first 85 bytes of the name that the system gives to this host.

@@ -8,10 +8,24 @@
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use super::{CacheError, PendingSeal, SectionName, SectionWriter, SegmentStore, StateDirectory};
 use crate::identifiers::ContentHash;
-use crate::segment::Segment;
+use crate::segment::{MappedFile, Segment};
+
+/// The derived sections that were mapped through one [`StateDirectory`] and its clones.
+#[derive(Debug, Default)]
+pub(super) struct MappedDerived(Mutex<Vec<(SectionName, Weak<MappedFile>)>>);
+
+impl MappedDerived {
+    /// Locks the list, without the sections that are no longer mapped.
+    fn list(&self) -> MutexGuard<'_, Vec<(SectionName, Weak<MappedFile>)>> {
+        let mut list = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        list.retain(|(_, file)| file.strong_count() > 0);
+        list
+    }
+}
 
 /// Returns the recipe for the packed form of a rows section. The number is the format of packed sections.
 pub(crate) fn packing_recipe(rows: SectionName) -> ContentHash {
@@ -26,7 +40,8 @@ pub(crate) fn unpacking_recipe(packed: SectionName) -> ContentHash {
 impl SegmentStore {
     /// Returns the section that a process of the host has computed by `recipe`, or `None` if it is missing or damaged.
     pub(crate) fn find_derived(&self, recipe: ContentHash) -> Result<Option<Segment>, CacheError> {
-        self.derived_name(recipe).map_or(Ok(None), |name| self.find(&name))
+        let Some(name) = self.derived_name(recipe) else { return Ok(None) };
+        Ok(self.find(&name)?.inspect(|segment| self.track_derived(name, segment)))
     }
 
     /// Returns the name of the section that was computed by `recipe`. The section may be gone.
@@ -51,8 +66,15 @@ impl SegmentStore {
         if let Some(name) = seal.name() {
             seal.seal_if_possible();
             self.note_derived(recipe, name);
+            self.track_derived(name, &segment);
         }
         Ok(segment)
+    }
+
+    fn track_derived(&self, name: SectionName, segment: &Segment) {
+        if let Some((directory, file)) = self.state_directory().zip(segment.file()) {
+            directory.derived().list().push((name, Arc::downgrade(file)));
+        }
     }
 
     /// Stores a section that was computed from sections that are not verified yet. The caller seals it afterwards.
@@ -81,6 +103,14 @@ impl SegmentStore {
 }
 
 impl StateDirectory {
+    /// Returns the sections of the indexes that were found or built through this value, and are still mapped.
+    pub(crate) fn mapped_derived(&self) -> Vec<SectionName> {
+        let mut names: Vec<_> = self.derived().list().iter().map(|(name, _)| *name).collect();
+        names.sort_unstable();
+        names.dedup();
+        names
+    }
+
     /// Removes the notes whose sections are gone. Errors are ignored, because such a note costs only its space.
     pub(super) fn remove_stale_notes(&self) {
         self.remove_stale_checks();

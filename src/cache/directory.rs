@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use tempfile::{NamedTempFile, PathPersistError};
 
+use super::derived::MappedDerived;
 use super::error::if_usable;
 use super::eviction::{Amount, Budget};
 use super::limit::{Charge, Limit};
@@ -15,6 +16,7 @@ use super::residence::Mappings;
 use super::seal::{Seal, boot_name};
 use super::signed::SIGNED;
 use super::space::{file_system_bytes, with_room};
+use super::trim::TrimSchedule;
 use super::writer::{PendingSeal, SectionWriter, UnsealedSection};
 use super::{
     CacheError, SectionName, StateDirectoryOptions, VERIFIER_VERSION, eviction, open_files, temporary,
@@ -23,6 +25,7 @@ use crate::digest::Digest;
 use crate::environment::Environment;
 use crate::error::{Classify, ErrorKind};
 use crate::segment::Segment;
+use crate::store::Dataset;
 
 /// The changes of a state may take this share of the file system.
 const CHANGES_SHARE: u64 = 8;
@@ -40,12 +43,14 @@ struct Inner {
     environment: Environment,
     boot: String,
     budget: Budget,
+    trims: Arc<TrimSchedule>,
     limit: Option<Arc<Limit>>,
     /// The size of the file system, or the limit if that is less.
     file_system_bytes: Option<u64>,
     /// Whether sections are named by their digests.
     is_signed: bool,
     mappings: Mappings,
+    derived: MappedDerived,
     first_damaged_file: OnceLock<PathBuf>,
 }
 
@@ -87,6 +92,16 @@ impl StateDirectory {
         Self::new(path, options, environment, limit, false).opened()
     }
 
+    /// Returns the directory that `dataset` would use at `path`, only to read its records. It need not exist.
+    pub(crate) fn for_reading(
+        path: &Path,
+        dataset: &Dataset,
+        options: StateDirectoryOptions,
+    ) -> crate::Result<Self> {
+        let whole = Self::new(path.to_owned(), options, dataset.environment().clone(), None, false);
+        Ok(if dataset.checks_signatures()? { whole.twin() } else { whole })
+    }
+
     /// Opens the directory for processes with keys, which lies within this one and has a budget of its own.
     pub(super) fn open_signed(&self) -> Result<Self, CacheError> {
         self.twin().opened()
@@ -124,6 +139,7 @@ impl StateDirectory {
         let bytes = options.budget_on(file_system_bytes);
         let budget = Budget::new(Amount { bytes, sections: options.budget_sections });
         Self(Arc::new(Inner {
+            trims: TrimSchedule::of(&path),
             path,
             options,
             environment,
@@ -133,6 +149,7 @@ impl StateDirectory {
             file_system_bytes,
             is_signed,
             mappings: Mappings::default(),
+            derived: MappedDerived::default(),
             first_damaged_file: OnceLock::new(),
         }))
     }
@@ -204,12 +221,13 @@ impl StateDirectory {
         Ok(segment.map(|segment| self.unsealed(*name, segment, metadata)))
     }
 
-    /// Starts a section of at most `expected_length` bytes. Evicts unused sections if the budget would be exceeded.
+    /// Starts a section of at most `expected_length` bytes. Evicts unused sections if there are too many.
     ///
     /// # Errors
     /// [`CacheError`] if the file cannot be created.
     pub fn create(&self, expected_length: u64) -> Result<SectionWriter, CacheError> {
         self.ensure_exists()?;
+        self.0.trims.add(self, expected_length);
         self.0.budget.make_room(self, expected_length);
         let file = self.create_temporary()?;
         open_files::admit(file.as_file(), file.path())?;
@@ -333,6 +351,10 @@ impl StateDirectory {
 
     pub(super) fn mappings(&self) -> &Mappings {
         &self.0.mappings
+    }
+
+    pub(super) fn derived(&self) -> &MappedDerived {
+        &self.0.derived
     }
 
     /// Returns the first file that was found to be damaged since the directory was opened.

@@ -4,6 +4,8 @@
 //! directory for each new section would take longer than writing it. A process therefore adds up its own sections, and lists the directory when the
 //! sum exceeds the budget, or every minute because of other processes.
 //!
+//! The default budget is only an upper bound: [`trim`](super::trim) evicts unused sections long before it is reached.
+//!
 //! A file that cannot be listed or removed stays, and fails nothing.
 
 use std::fs;
@@ -54,15 +56,24 @@ struct Usage {
 }
 
 impl Amount {
-    fn with(self, bytes: u64) -> Self {
+    pub(super) fn of(names: &[SectionName]) -> Self {
+        names.iter().fold(Self::default(), |amount, name| amount.with(name.length))
+    }
+
+    /// Returns one of `parts` equal parts.
+    pub(super) fn share(self, parts: u64) -> Self {
+        Self { bytes: self.bytes / parts, sections: self.sections / parts }
+    }
+
+    pub(super) fn with(self, bytes: u64) -> Self {
         Self { bytes: self.bytes.saturating_add(bytes), sections: self.sections + 1 }
     }
 
-    fn without(self, bytes: u64) -> Self {
-        Self { bytes: self.bytes - bytes, sections: self.sections - 1 }
+    pub(super) fn without(self, bytes: u64) -> Self {
+        Self { bytes: self.bytes.saturating_sub(bytes), sections: self.sections - 1 }
     }
 
-    fn is_within(self, limit: Self) -> bool {
+    pub(super) fn is_within(self, limit: Self) -> bool {
         self.bytes <= limit.bytes && self.sections <= limit.sections
     }
 
@@ -162,7 +173,7 @@ impl StateDirectory {
 /// Removes unused sections until there is room for `incoming` bytes within `limit`. Returns the amount that is left.
 fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Amount {
     let names = sections(directory).unwrap_or_default();
-    let mut left = names.iter().fold(Amount::default(), |amount, name| amount.with(name.length));
+    let mut left = Amount::of(&names);
     if left.with(incoming).is_within(limit) {
         return left;
     }
@@ -193,7 +204,7 @@ fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Amount {
 }
 
 /// Removes a section and its seal, unless a process has mapped it. Returns whether it was removed.
-fn remove(directory: &StateDirectory, name: SectionName) -> bool {
+pub(super) fn remove(directory: &StateDirectory, name: SectionName) -> bool {
     let path = directory.segment_path(name);
     let is_removed = matches!(if_usable("remove", &path, temporary::remove_unlocked(&path)), Ok(Some(true)));
     if is_removed {
@@ -224,7 +235,7 @@ pub(super) fn sections(directory: &StateDirectory) -> Result<Vec<SectionName>, C
 }
 
 /// Returns the time of last use, which is that of the seal. Sections without a seal are evicted first.
-fn last_use(directory: &StateDirectory, name: SectionName) -> SystemTime {
+pub(super) fn last_use(directory: &StateDirectory, name: SectionName) -> SystemTime {
     let seal = fs::metadata(directory.seal_path(name)).and_then(|seal| seal.modified());
     seal.unwrap_or(SystemTime::UNIX_EPOCH)
 }

@@ -20,6 +20,9 @@
 //!   checks/<section>.<hash of a base>       how far the fingerprint of a base without seals was checked
 //!   consumers/<hash>-<number>               the journal of a named consumer, locked by its process
 //!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index, an expansion of patches, or the other form of rows
+//!   downloads/<hash>-<hash>.<kind of blob>  the reserved sections of a blob whose download has begun
+//!   reserved/<hash>-<hash>.<purpose>        other reserved sections: a previous or pinned version, indexes, or the base of a producer
+//!   host                                    the random name of a host whose system calls it `localhost`
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
 //!   origins/<hash of a URL>.retired         the dataset at that URL was deleted
 //!   signed/                                 the same folders for processes with keys, with digests as the names of sections
@@ -38,12 +41,14 @@ mod directory;
 mod error;
 mod eviction;
 mod folders;
+mod host_name;
 mod limit;
 mod old_names;
 mod open_files;
 mod options;
 mod origin;
 mod precedence;
+mod reservation;
 mod residence;
 mod seal;
 mod section;
@@ -54,6 +59,7 @@ mod space;
 mod spool;
 mod store;
 mod temporary;
+mod trim;
 mod writer;
 
 pub(crate) use check_note::{CheckFile, CheckProgress};
@@ -66,6 +72,7 @@ pub(crate) use open_files::{ExpectedFiles, FilePressure, is_at_process_limit};
 pub(crate) use options::size as parse_size;
 pub use options::{StateDirectoryOptions, StateSetting};
 pub(crate) use precedence::StateSources;
+pub(crate) use reservation::{Purpose, Reservations};
 pub use seal::VERIFIER_VERSION;
 pub use section::SectionName;
 pub(crate) use served::{Provenance, Records};

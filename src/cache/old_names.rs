@@ -35,7 +35,7 @@ pub(super) fn renew(file: &File) {
 }
 
 /// The times of files come from the system's clock, whichever clock the consumer has.
-fn old_files(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+pub(super) fn old_files(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     let age = |file: &fs::DirEntry| file.metadata().ok()?.modified().ok()?.elapsed().ok();
     let files = fs::read_dir(folder).into_iter().flatten().flatten();
     files.filter(move |file| age(file).is_some_and(|age| age > NAME_LIFETIME)).map(|file| file.path())

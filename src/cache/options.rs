@@ -5,6 +5,9 @@ use std::sync::OnceLock;
 /// The default budget on a large disk. That holds a few large datasets.
 const DEFAULT_BUDGET_BYTES: u64 = 20 << 30;
 
+/// The default number of sections. Many small deltas must not become too many files.
+const DEFAULT_BUDGET_SECTIONS: u64 = 1 << 14;
+
 /// A smaller limit is most likely a number without its unit, or a 0 that should mean none.
 const SMALLEST_LIMIT: u64 = 1_000_000;
 
@@ -16,10 +19,14 @@ static OF_PROCESS: [OnceLock<StateSetting>; 6] = [const { OnceLock::new() }; 6];
 pub struct StateDirectoryOptions {
     /// Maximum size of all sections, in bytes. Mapped sections are kept even if they exceed it. Default: 20 GiB.
     ///
-    /// The default value stands for the smaller of 20 GiB and half the file system. Any other value applies as it is.
+    /// The default value stands for the smaller of 20 GiB and half the file system. With that value, unused sections
+    /// also take at most half as many bytes as the sections in use, or 16 MiB if that is more. Any other value applies
+    /// as it is.
     pub budget_bytes: u64,
-    /// Maximum number of sections. Mapped sections are kept even if they exceed it. Default: 16,384, so that many small deltas do not become too many
-    /// files.
+    /// Maximum number of sections. Mapped sections are kept even if they exceed it. Default: 16,384.
+    ///
+    /// If both budgets have their defaults, there are also at most half as many unused sections as sections in use, or
+    /// 64 if that is more.
     pub budget_sections: u64,
     /// Mode of created directories. Default: 0750.
     pub directory_mode: u32,
@@ -33,7 +40,7 @@ impl Default for StateDirectoryOptions {
     fn default() -> Self {
         let options = Self {
             budget_bytes: DEFAULT_BUDGET_BYTES,
-            budget_sections: 1 << 14,
+            budget_sections: DEFAULT_BUDGET_SECTIONS,
             directory_mode: 0o750,
             file_mode: 0o440,
             group: None,
@@ -50,6 +57,14 @@ pub(super) fn limit_of_process() -> Option<u64> {
 impl StateDirectoryOptions {
     fn with_settings_of_process(self) -> Self {
         OF_PROCESS.iter().filter_map(OnceLock::get).fold(self, |options, setting| setting.applied(options))
+    }
+
+    pub(super) fn has_default_budget(&self) -> bool {
+        self.budget_bytes == DEFAULT_BUDGET_BYTES
+    }
+
+    pub(super) fn has_default_sections(&self) -> bool {
+        self.budget_sections == DEFAULT_BUDGET_SECTIONS
     }
 
     /// Returns the budget on a file system of this size.
@@ -105,7 +120,7 @@ impl StateSetting {
             "group" => (
                 Name::Group,
                 text.parse().ok().filter(|id| *id < u64::from(u32::MAX)),
-                "expected the number of a group, which `getent group NAME` prints",
+                "expected the number of a group, such as 1500; `id` prints the numbers of your groups",
             ),
             _ => return Err("expected the name budget, limit, packed, directory_mode, file_mode or group"),
         };

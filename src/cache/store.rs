@@ -50,7 +50,7 @@ impl Memory {
         limit: Option<u64>,
     ) -> Result<SegmentStore, CacheError> {
         let Self::Mapped(path) = self else { return Ok(SegmentStore::heap()) };
-        // Without a home folder, the variable also applies to programs that have not asked for it.
+        // Without a home folder, the variable also applies to producers and tools.
         let of_host = |error| crate::identity::variable("HOLLOWCAST_STATE_DIR").map(Into::into).ok_or(error);
         let path = path.clone().map_or_else(StateDirectory::default_path, Ok).or_else(of_host)?;
         Ok(SegmentStore::mapped(StateDirectory::open_within(path, options, environment.clone(), limit)?))

@@ -2,6 +2,8 @@
 
 #[cfg(feature = "derive")]
 mod derived;
+mod directory;
+mod host;
 mod settings;
 mod start;
 
@@ -173,16 +175,20 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Sets where records are kept. Default: mapped from the [user's cache](crate::cache::StateDirectory::default_path).
+    /// Sets where records are kept. Default: mapped from the state directory that the variable `HOLLOWCAST_STATE_DIR`
+    /// names, or else from the [user's cache](crate::cache::StateDirectory::default_path).
     ///
-    /// Pass `Memory::Mapped(None)` to use the state directory of the host: the variable `HOLLOWCAST_STATE_DIR`, or else the user's cache.
+    /// Without this call, the consumer logs a warning and uses the user's cache after all if the directory of the
+    /// variable cannot be written, or if only the user's cache has a state of the dataset. `Memory::Mapped(None)` obeys
+    /// the variable without these exceptions.
     #[must_use]
     pub fn memory(mut self, memory: Memory) -> Self {
         self.memory = Some(memory);
         self
     }
 
-    /// Sets size and permissions of the state directory. Default: 20 GiB or half the file system, whichever is less, accessible to owner and group.
+    /// Sets size and permissions of the state directory. By default, it stays
+    /// [in proportion](StateDirectoryOptions::budget_bytes) to the data in use, and is accessible to owner and group.
     ///
     /// All processes of a host share the directory, so they should use the same options.
     /// Without this call, `HOLLOWCAST_STATE_BUDGET` and the variables for modes and group apply.
@@ -247,6 +253,8 @@ impl ConsumerBuilder {
     }
 
     /// Sets the name of the host, which decides its [place](Consumer::place). Default: the variable `HOLLOWCAST_HOST`, or else the system's name.
+    ///
+    /// If the system's name is empty or `localhost`, the default is a random name, which the state directory keeps.
     #[must_use]
     pub fn host(mut self, host: impl Into<String>) -> Self {
         self.host = Some(host.into());

@@ -44,6 +44,7 @@ use oversized::OversizedVersions;
 use pace::Pace;
 pub(super) use room::with_room;
 use transfer::Transfer;
+pub(super) use warm::is_key_of_ring;
 
 /// Follows the log of one dataset.
 pub(super) struct Follower {

@@ -115,7 +115,6 @@ impl Shared {
             && self.state.load().is_intact()
         {
             let _turn = self.compactor.turn.lock().await;
-            self.follower.lock().await.record_as_replaced().await;
             if let Err(error) = self.compact_with_room(DueTables::AtStart(thresholds)).await {
                 tracing::info!(%error, "the state is compacted later");
             }

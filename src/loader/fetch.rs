@@ -8,7 +8,7 @@ use rayon::prelude::*;
 use super::blob::Blob;
 use super::partial::{is_wide, part_of};
 use super::transfer::{RemoteBlob, Requests, SectionSink};
-use crate::cache::{PendingSeal, SectionName, SectionWriter, SegmentStore};
+use crate::cache::{PendingSeal, Purpose, Reservations, SectionName, SectionWriter, SegmentStore};
 use crate::error::Result;
 use crate::format::{BlobHeader, BlobReference, SectionEntry, SectionId, SectionKind};
 use crate::identifiers::TypeId;
@@ -67,8 +67,16 @@ pub(super) async fn fetch_blob(
     let length = if is_whole { reference.length } else { first_length(filter) };
     let remote = RemoteBlob::open(dataset, reference, length, requests).await?;
     let header = Arc::clone(remote.header());
-    let (wide, own): (Vec<_>, _) =
-        wanted_sections(&header, filter).into_iter().partition(|entry| is_wide(entry.id, filter));
+    let wanted = wanted_sections(&header, filter);
+    // If the process exits first, the next one continues with the finished sections. A short blob has arrived already.
+    if let Some(directory) = segments.reusable().filter(|_| reference.length > length) {
+        let purpose =
+            if is_delta { Purpose::Delta { blob: reference.name.clone() } } else { Purpose::Snapshot };
+        let reservations = Reservations::of(directory, &dataset.identity(), filter);
+        let names: Vec<_> = wanted.iter().map(name_of).collect();
+        workers::run_blocking(move || reservations.write(&purpose, names)).await;
+    }
+    let (wide, own): (Vec<_>, _) = wanted.into_iter().partition(|entry| is_wide(entry.id, filter));
     let mut fetched = fetch_if_room(&remote, own, segments, room).await?;
     if !wide.is_empty() {
         // Like patches, they are needed only until they are rewritten.

@@ -21,6 +21,7 @@ mod plan;
 mod purge;
 mod recorded;
 mod refused_blobs;
+mod reserved;
 mod row_policy;
 mod stepwise;
 pub(crate) mod transfer;
@@ -354,7 +355,11 @@ impl VersionLoader {
                     );
                     (current, may_try_again) = (None, false);
                 }
-                moved => return moved,
+                Err(error) => return Err(error),
+                Ok(moved) => {
+                    self.end_downloads().await;
+                    return Ok(moved);
+                }
             }
         }
     }

@@ -293,7 +293,8 @@ impl ProducerBuilder {
         self
     }
 
-    /// Sets size and permissions of the state directory. Default: 20 GiB or half the file system, whichever is less, accessible to owner and group.
+    /// Sets size and permissions of the state directory. By default, it stays
+    /// [in proportion](StateDirectoryOptions::budget_bytes) to the data in use, and is accessible to owner and group.
     ///
     /// All processes of a host share the directory, so they should use the same options.
     /// Without this call, `HOLLOWCAST_STATE_BUDGET` and the variables for modes and group apply.

@@ -13,6 +13,7 @@ use super::snapshot_policy::{SnapshotDue, weight};
 use super::validate::{PinnedComparison, Validator, Verdict, judge, judge_unchanged};
 use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
+use crate::cache::Purpose;
 use crate::error::Result;
 use crate::format::{FinishedBlob, Tags, ensure_storable};
 use crate::loader::RowForm;
@@ -130,6 +131,9 @@ impl Producer {
         outcome: Result<CycleOutcome>,
     ) -> Result<CycleOutcome> {
         self.tracker.end(&outcome);
+        if let Some(newest) = self.newest.loaded() {
+            self.loader.reserve(Purpose::Producer, Some(&newest)).await;
+        }
         let error = outcome.as_ref().err().and_then(|error| error.downcast_ref::<ProducerError>());
         if let Some(reasons) = error.and_then(|error| error.worded_findings(self.settings.wording)) {
             self.record_refusal(message, reasons).await;

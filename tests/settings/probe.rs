@@ -11,9 +11,6 @@ use hollowcast::{Consumer, Dataset, Version};
 async fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<_> = std::env::args().collect();
     let mut builder = Consumer::builder(&Dataset::open(&arguments[1])?);
-    if !arguments.contains(&"memory=unset".to_owned()) {
-        builder = builder.memory(Memory::Mapped(None));
-    }
     for (name, value) in arguments[2..].iter().filter_map(|setting| setting.split_once('=')) {
         builder = match name {
             "name" => builder.name(value),

@@ -178,10 +178,9 @@ TABLE = [
     Case("short poll", [polls_through_two_versions, holds(version=3)], code="poll=20", dataset="mirror"),
     Case("pace", [polls_through_two_versions, lags], code="poll=20 pace=3600000", dataset="mirror"),
     Case(
-        "no directory asked for",
-        [stores_in(CACHE), creates(0o444)],
-        VARIABLES,
-        "memory=unset",
+        "a directory that cannot be written",
+        [stores_in(CACHE)],
+        "STATE_DIR=serve.toml/state",
         readers=("Rust",),
     ),
     Case("heap", [stores_in(), holds(is_packed=False)], VARIABLES, "memory=heap", readers=("Rust",)),

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use hollowcast::cache::StateDirectory;
 use hollowcast::consumer::{ConsumerSettings, Memory, Meter};
 use hollowcast::state::DeclaredIndex;
 use hollowcast::{Consumer, Dataset, Version};
@@ -71,8 +72,10 @@ impl Options {
             name: self.name,
             ring: self.ring,
             // An empty path means the user's cache, whatever the variable says.
-            memory: (self.state_directory != Some(PathBuf::new()))
-                .then_some(Memory::Mapped(self.state_directory)),
+            memory: Some(Memory::Mapped(match self.state_directory {
+                Some(path) if path.as_os_str().is_empty() => StateDirectory::default_path().ok(),
+                path => path,
+            })),
             packed: self.packed,
             types: self.types,
             part: self.part.map(|part| (part.index, part.count, part.types)),

@@ -58,7 +58,7 @@ fn wrong_settings_are_refused_with_an_example() {
         ("--state-limit", "400", "at least 1MB"),
         ("--state-directory-mode", "0640", "0770"),
         ("--state-file-mode", "rw", "0444"),
-        ("--state-group", "staff", "getent group"),
+        ("--state-group", "staff", "such as 1500"),
     ] {
         sandbox.run("get", &["EDDF", flag, value]).fails(2, &[flag, example]);
     }

@@ -47,16 +47,32 @@ impl StateDirectory {
     /// # Errors
     /// [`CacheError`] if the file cannot be written. The old state is kept then.
     pub fn write_served_state(&self, state: &ServedState, filter: &TypeFilter) -> Result<(), CacheError> {
-        self.write_unless_older(&self.served_state_path(state.dataset, &state.ring, filter), state)
+        self.write_unless_older(&self.served_state_path(state.dataset, &state.ring, filter), state).map(drop)
     }
 
-    pub(super) fn write_unless_older(&self, path: &Path, state: &ServedState) -> Result<(), CacheError> {
-        let known = read(path).ok().flatten();
-        if known.is_some_and(|known| known.dataset == state.dataset && known.sequence > state.sequence) {
-            return Ok(());
+    /// Returns the state that was replaced.
+    pub(super) fn write_unless_older(
+        &self,
+        path: &Path,
+        state: &ServedState,
+    ) -> Result<Option<ServedState>, CacheError> {
+        let known = read(path).ok().flatten().filter(|known| known.dataset == state.dataset);
+        if known.as_ref().is_some_and(|known| known.sequence > state.sequence) {
+            return Ok(None);
         }
         self.ensure_exists()?;
-        self.write_file(path, &state.encode())
+        self.write_file(path, &state.encode())?;
+        Ok(known)
+    }
+
+    /// Returns the sections that the readable records name. Fails if this process cannot open another file.
+    pub(in crate::cache) fn recorded_sections(&self) -> Result<HashSet<SectionName>, CacheError> {
+        let mut sections = HashSet::new();
+        for path in self.served_state_paths()? {
+            let bytes = if_usable("read", &path, fs::read(&path))?.unwrap_or_default();
+            sections.extend(ServedState::decode(&bytes).iter().flat_map(ServedState::sections));
+        }
+        Ok(sections)
     }
 
     /// Returns the sections that a restart needs, of all datasets.
@@ -87,22 +103,27 @@ impl StateDirectory {
 
     /// Returns the path of a record that names no URL.
     pub(super) fn served_state_path(&self, dataset: DatasetId, ring: &str, filter: &TypeFilter) -> PathBuf {
-        let mut choice = String::new();
-        if !ring.is_empty() {
-            choice.extend(["\0", ring, "\n"]);
-        }
-        for name in filter.chosen().into_iter().flatten() {
-            choice.extend([name.as_str(), "\n"]);
-        }
-        if let Some(part) = filter.part() {
-            choice.extend(filter.partial_types().map(|name| format!("\0{name} {part}\n")));
-        }
         let name = match (ring, filter.is_everything()) {
             ("", true) => dataset.to_string(),
-            _ => format!("{dataset}-{}", ContentHash::of(choice.as_bytes())),
+            _ => format!("{dataset}-{}", ContentHash::of(choice_of(ring, filter).as_bytes())),
         };
         self.path().join("current").join(name)
     }
+}
+
+/// Returns a text that differs for each ring and each choice of types.
+pub(in crate::cache) fn choice_of(ring: &str, filter: &TypeFilter) -> String {
+    let mut choice = String::new();
+    if !ring.is_empty() {
+        choice.extend(["\0", ring, "\n"]);
+    }
+    for name in filter.chosen().into_iter().flatten() {
+        choice.extend([name.as_str(), "\n"]);
+    }
+    if let Some(part) = filter.part() {
+        choice.extend(filter.partial_types().map(|name| format!("\0{name} {part}\n")));
+    }
+    choice
 }
 
 pub(super) fn read(path: &Path) -> Result<Option<ServedState>, CacheError> {

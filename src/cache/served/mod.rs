@@ -15,6 +15,7 @@ use std::time::SystemTime;
 use super::SectionName;
 use crate::identifiers::{DatasetId, Fingerprint, KeySeed, Sequence, Version};
 use crate::store::ManifestReference;
+pub(super) use file::choice_of;
 pub(crate) use records::{Provenance, Records};
 
 /// The last served state of a dataset.

@@ -10,7 +10,7 @@ use std::{fs, io};
 
 use super::ServedState;
 use super::file::read;
-use crate::cache::{CacheError, SectionName, StateDirectory, old_names, temporary};
+use crate::cache::{CacheError, Purpose, Reservations, SectionName, StateDirectory, old_names, temporary};
 use crate::identifiers::{ContentHash, DatasetId};
 use crate::schema::TypeFilter;
 
@@ -45,6 +45,8 @@ impl Records<'_> {
     }
 
     /// Records the state of a consumer that loads the types of `filter`, unless that of a later entry is recorded.
+    ///
+    /// The version that was recorded before stays reserved, so that a rollback finds its sections.
     pub(crate) fn write(&self, state: &ServedState, filter: &TypeFilter) -> Result<(), CacheError> {
         let Self { directory, url, dataset } = *self;
         let legacy = directory.served_state_path(dataset, &state.ring, filter);
@@ -52,7 +54,11 @@ impl Records<'_> {
         if is_new_url || legacy.exists() {
             self.migrate_legacy_records()?;
         }
-        directory.write_unless_older(&with_url(&legacy, url), state)?;
+        let replaced = directory.write_unless_older(&with_url(&legacy, url), state)?;
+        if let Some(previous) = replaced.filter(|old| old.manifest != state.manifest && !old.is_fallback()) {
+            let purpose = Purpose::Previous { ring: state.ring.clone() };
+            Reservations::of(directory, url, filter).write(&purpose, previous.sections());
+        }
         // The note of the dataset comes last, because a start that finds it expects a record.
         if is_new_url { directory.note_dataset_at(url, dataset) } else { Ok(()) }
     }

@@ -9,6 +9,7 @@ mod sections;
 #[cfg(target_os = "linux")]
 mod sharing;
 pub(crate) mod small_disk;
+mod trims;
 
 use std::fs;
 use std::io::Write;

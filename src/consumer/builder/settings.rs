@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
+use std::path::PathBuf;
 use std::time::Duration;
 
+use super::host::default_host;
 use super::{ConsumerBuilder, Wait};
 use crate::announce::PollOptions;
-use crate::cache::{Memory, StateDirectoryOptions, StateSources};
+use crate::cache::{Memory, StateDirectory, StateDirectoryOptions, StateSources};
 use crate::error::Result;
 use crate::fleet::{Fleet, Place};
 use crate::identifiers::Version;
@@ -67,14 +69,21 @@ impl ConsumerSettings {
 
 /// What a consumer starts with, once all sources of settings are read.
 pub(super) struct Resolved {
-    pub(super) memory: Memory,
-    pub(super) options: StateDirectoryOptions,
-    pub(super) limit: Option<u64>,
+    pub(super) storage: Storage,
     /// `None` unless the program or the host has chosen a form of rows.
     pub(super) is_packed: Option<bool>,
     /// Where it reports; `None` without a name.
     pub(super) fleet: Option<Fleet>,
     pub(super) purger: Purger,
+}
+
+/// Where a consumer keeps its sections.
+pub(super) struct Storage {
+    pub(super) memory: Memory,
+    /// The user's cache, if only the variable has chosen another directory.
+    pub(super) former: Option<PathBuf>,
+    pub(super) options: StateDirectoryOptions,
+    pub(super) limit: Option<u64>,
 }
 
 impl ConsumerBuilder {
@@ -102,7 +111,7 @@ impl ConsumerBuilder {
         })
     }
 
-    /// Completes the identity, and reads the other settings. What the builder was given prevails.
+    /// Reads the ring, the host and the other settings. What the builder was given prevails.
     pub(super) fn resolve(&mut self) -> Result<Resolved> {
         let variable = |name: &str| {
             let own = self.variables.get(name).map(OsString::from);
@@ -110,30 +119,33 @@ impl ConsumerBuilder {
         };
         let text = |name: &str| variable(name)?.into_string().ok();
         self.identity.ring = self.ring.take().or_else(|| text("HOLLOWCAST_RING")).unwrap_or_default();
-        self.identity.host = self.host.take().or_else(|| text("HOLLOWCAST_HOST")).unwrap_or_else(host);
-        self.identity.place = Place::of(self.dataset.name(), &self.identity.host);
+        self.host = self.host.take().or_else(|| text("HOLLOWCAST_HOST"));
         self.identity.pod = text("HOLLOWCAST_POD");
         let is_named = !self.identity.name.is_empty();
         let fleet = is_named.then(|| Fleet::with_variables(&self.dataset, text)).transpose()?;
         let purger = Purger::with_variables(&self.dataset, text)?;
 
-        let memory = match self.memory.take() {
-            Some(Memory::Mapped(None)) => Memory::Mapped(variable("HOLLOWCAST_STATE_DIR").map(Into::into)),
-            // A variable that is meant for other programs must not move the files of one that has not asked for it.
-            memory => memory.unwrap_or_default(),
+        let named = variable("HOLLOWCAST_STATE_DIR").map(PathBuf::from);
+        let is_moved =
+            |former: &PathBuf| self.memory.is_none() && named.as_ref().is_some_and(|named| named != former);
+        let former = StateDirectory::default_path().ok().filter(is_moved);
+        let memory = match self.memory.take().unwrap_or_default() {
+            Memory::Mapped(None) => Memory::Mapped(named),
+            memory => memory,
         };
         // The remaining variables are for the processes that share a state directory.
         let is_mapped = matches!(memory, Memory::Mapped(_));
         let variable = |name: &str| text(name).filter(|_| is_mapped);
         let sources = StateSources { store: self.dataset.store(), variable: &variable };
         let is_packed = if self.packed.is_some() { self.packed } else { sources.packs_rows()? };
-        Ok(Resolved {
-            memory,
-            options: self.state_directory.take().map_or_else(|| sources.options(), Ok)?,
-            limit: sources.limit(self.state_limit)?,
-            is_packed,
-            fleet,
-            purger,
-        })
+        let options = self.state_directory.take().map_or_else(|| sources.options(), Ok)?;
+        let storage = Storage { memory, former, options, limit: sources.limit(self.state_limit)? };
+        Ok(Resolved { storage, is_packed, fleet, purger })
+    }
+
+    /// Completes the identity with the host and its place. A random name of the host is kept in `directory`.
+    pub(super) fn name_host(&mut self, directory: Option<&StateDirectory>) {
+        self.identity.host = self.host.take().unwrap_or_else(|| default_host(host(), directory));
+        self.identity.place = Place::of(self.dataset.name(), &self.identity.host);
     }
 }

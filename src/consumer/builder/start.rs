@@ -46,7 +46,7 @@ impl ConsumerBuilder {
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
     pub async fn start(mut self) -> Result<Consumer> {
-        let Resolved { memory, options, limit, is_packed, fleet, purger } = self.resolve()?;
+        let Resolved { storage, is_packed, fleet, purger } = self.resolve()?;
         check_ring_name(&self.identity.ring)?;
         if let Some((index, count, types)) = self.part.take() {
             let part = Part::new(index, count)?;
@@ -56,7 +56,8 @@ impl ConsumerBuilder {
             self.types = self.types.with_part(part, types);
             self.identity.part = Some(part);
         }
-        let segments = memory.open_with_limit(&self.dataset, options, limit)?;
+        let segments = self.open_segments(&storage)?;
+        self.name_host(segments.state_directory());
         let rows = RowPolicy::of_consumer(is_packed, self.reads, &segments);
         let Some(fleet) = fleet else {
             return Box::pin(self.follow(segments, rows, purger, None)).await;

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::Follower;
-use crate::cache::{Provenance, Records, ServedState};
+use crate::cache::{Provenance, Purpose, Records, ServedState};
 use crate::error::Result;
 use crate::identifiers::DatasetId;
 use crate::loader::{Loaded, VersionLoader};
@@ -14,8 +14,11 @@ use crate::log::LogEntry;
 use crate::log::position::LogPosition;
 use crate::workers;
 
-/// The key of the state that a start has compacted last. No consumer starts from it.
-const REPLACED: &str = "\u{1}replaced";
+/// Tells whether a record with this `key` is for the consumers of `ring`, or for those at one place in it.
+pub(in crate::consumer) fn is_key_of_ring(key: &str, ring: &str) -> bool {
+    let is_place = |rest: &str| rest.strip_prefix('\u{1}').is_some_and(|place| place.parse::<u16>().is_ok());
+    key.strip_prefix(ring).is_some_and(|rest| rest.is_empty() || is_place(rest))
+}
 
 impl Follower {
     /// Loads the state that the host served last, or the fallback if this program refuses that state or died of it.
@@ -35,6 +38,7 @@ impl Follower {
         {
             self.resume(&older, fallback, provenance).await?;
         }
+        self.reserve().await;
         self.tell_fleet(None);
         Ok(())
     }
@@ -103,26 +107,17 @@ impl Follower {
         if let Some(loaded) = self.own() {
             self.record_generation(loaded.state.dataset()).await;
             self.record_as(loaded, &self.record_key).await;
+            self.reserve().await;
         }
     }
 
-    /// Records the current state before a start compacts it, and evicts the files of the state that was recorded so
-    /// before.
-    ///
-    /// The files that a compaction replaces are still mapped when a short job exits, so only a later job can evict
-    /// them.
-    pub(in crate::consumer) async fn record_as_replaced(&self) {
-        let Some((loaded, directory)) = self.own().zip(self.loader.segments().state_directory().cloned())
-        else {
-            return;
-        };
-        let (dataset, reader) = (loaded.state.dataset(), directory.clone());
-        let records = workers::run_blocking(move || reader.served_states(dataset).unwrap_or_default()).await;
-        let replaced = records.into_iter().flatten().filter(|record| record.ring == REPLACED);
-        let mut sections: Vec<_> =
-            replaced.flat_map(|record| record.sections().collect::<Vec<_>>()).collect();
-        self.record_as(loaded, REPLACED).await;
-        workers::run_blocking(move || directory.evict_among(&mut sections)).await;
+    /// Reserves what the next start needs beside the record: the indexes, and a version that the program has pinned.
+    async fn reserve(&self) {
+        let name = self.identity.name.clone();
+        match self.own().filter(|own| self.pinned == Some(own.state.version())) {
+            Some(pinned) => self.loader.reserve(Purpose::Pinned { name }, Some(pinned)).await,
+            None => self.loader.reserve(Purpose::Indexes { name }, None).await,
+        }
     }
 
     /// Deletes the records of a history that was replaced. Their higher numbers would make them prevail over all new ones.

@@ -43,6 +43,7 @@ mod rollouts;
 mod self_pin;
 mod snapshots;
 mod standby;
+mod state_directory;
 pub(crate) mod store;
 mod successors;
 mod undo;

@@ -10,6 +10,7 @@ use tokio::time::{Instant, sleep};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::fixture::{Fixture, grow};
+use super::state_directory::assert_all_sections_stay;
 use super::store::Answer;
 use crate::support::cities::{cities, upsert};
 use crate::support::published;
@@ -111,11 +112,13 @@ mod busy {
         fixture.store.fetched_bytes();
         assert_eq!(job(&fixture).start().await.unwrap().read().version().0, 2);
         let of_two_deltas = fixture.store.fetched_bytes();
+        assert_all_sections_stay(&fixture).await;
 
         fixture.store.recover();
         assert_eq!(cities(&job(&fixture).start().await.unwrap().read()), cities(producer.state()));
         let rest = fixture.store.fetched_bytes();
         assert!(rest < of_two_deltas, "{rest} bytes after {of_two_deltas}");
+        assert_eq!(fs::read_dir(fixture.folder.path().join("downloads")).unwrap().count(), 0);
     }
 
     /// No background task of these jobs ever runs, so each version used to add files, and a step to each later start.
@@ -125,7 +128,7 @@ mod busy {
             let fixture = Fixture::new();
             let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
             let mut files = Vec::new();
-            for _ in 0..100 {
+            for _ in 0..160 {
                 grow(&mut producer, 1).await;
                 let consumer = job(&fixture).name(name).start().await.unwrap();
                 assert_eq!(cities(&consumer.read()), cities(producer.state()));
@@ -135,7 +138,7 @@ mod busy {
                 tokio::task::yield_now().await;
                 files.push(fs::read_dir(fixture.folder.path().join("segments")).unwrap().count());
             }
-            let (early, late) = files.split_at(50);
+            let (early, late) = files.split_at(110);
             assert!(*late.iter().max().unwrap() <= early.iter().max().unwrap() + 10, "{name:?}: {files:?}");
             fixture.store.answer("", Answer::Fail);
             assert_eq!(
