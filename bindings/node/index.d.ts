@@ -163,7 +163,7 @@ export interface Options {
 
 /** Each option prevails over its variable, such as `HOLLOWCAST_STATE_LIMIT` or `HOLLOWCAST_STATE_FILE_MODE`. */
 export interface StateOptions {
-  /** The size beyond which old data is deleted, in bytes or as in `"2GiB"`. Default: at most 20 GiB and half the disk. */
+  /** The size beyond which old data is deleted, in bytes or as in `"2GiB"`. Default: in proportion to the data in use. */
   budget?: string | number;
   /** The size that all files never exceed. A version that does not fit is refused. Default: none. */
   limit?: string | number;
