@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::fixture::{Fixture, grow};
-use super::state_directory::assert_all_sections_stay;
+use super::state_directory::{assert_sections_stay, sections};
 use super::store::Answer;
 use crate::support::cities::{cities, upsert};
 use crate::support::published;
@@ -105,6 +105,7 @@ mod busy {
         let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
         add_noise(&mut producer).await;
         drop(job(&fixture).start().await.unwrap());
+        let earlier = sections(fixture.folder.path());
         for _ in 3..=5 {
             add_noise(&mut producer).await;
         }
@@ -112,7 +113,7 @@ mod busy {
         fixture.store.fetched_bytes();
         assert_eq!(job(&fixture).start().await.unwrap().read().version().0, 2);
         let of_two_deltas = fixture.store.fetched_bytes();
-        assert_all_sections_stay(&fixture).await;
+        assert_sections_stay(&fixture, &earlier).await;
 
         fixture.store.recover();
         assert_eq!(cities(&job(&fixture).start().await.unwrap().read()), cities(producer.state()));

@@ -14,7 +14,7 @@ use super::store::Answer;
 use crate::support::cities::{add_many, cities, schema};
 use crate::support::published;
 
-fn sections(directory: &Path) -> Vec<PathBuf> {
+pub(super) fn sections(directory: &Path) -> Vec<PathBuf> {
     let files = fs::read_dir(directory.join("segments")).into_iter().flatten();
     let files = files.map(|file| file.unwrap().path());
     files.filter(|path| path.extension().is_some_and(|extension| extension == "seg")).collect()
@@ -35,8 +35,10 @@ async fn displace_unused(fixture: &Fixture) {
     assert!(sections(fixture.folder.path()).len() < earlier + 100, "nothing was evicted");
 }
 
-pub(super) async fn assert_all_sections_stay(fixture: &Fixture) {
-    let before = sections(fixture.folder.path());
+/// Checks that all sections but the `earlier` ones count as in use.
+pub(super) async fn assert_sections_stay(fixture: &Fixture, earlier: &[PathBuf]) {
+    let mut before = sections(fixture.folder.path());
+    before.retain(|path| !earlier.contains(path));
     assert!(!before.is_empty());
     displace_unused(fixture).await;
     let gone: Vec<_> = before.iter().filter(|path| !path.exists()).collect();
@@ -55,7 +57,7 @@ async fn the_indexes_of_a_job_stay_until_its_next_run() {
     drop(job(&fixture).start().await.unwrap());
     let index = IndexDefinition::sorted("order", "City", ["name"]);
     drop(job(&fixture).index(index).start().await.unwrap());
-    assert_all_sections_stay(&fixture).await;
+    assert_sections_stay(&fixture, &[]).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -63,7 +65,7 @@ async fn the_version_of_a_job_that_pins_itself_stays_until_its_next_run() {
     let fixture = Fixture::new();
     grow(&mut fixture.producer_with(&[(1, "Oslo")]).await, 2).await;
     drop(job(&fixture).pinned(Version(2)).start().await.unwrap());
-    assert_all_sections_stay(&fixture).await;
+    assert_sections_stay(&fixture, &[]).await;
 }
 
 /// Runs the current test again in a child process, whose home is a new folder, with `HOLLOWCAST_STATE_DIR` set to
