@@ -4,13 +4,16 @@
 
 use std::sync::Arc;
 
+use either::Either;
+
+use super::old_rows::UnpackedOldRows;
 use super::section::ReplacedRows;
 use super::{ApplyError, Section, Table};
 use crate::cache::{CacheError, SegmentStore, StateDirectory};
 use crate::digest::Digest;
 use crate::format::sections::message::SectionError;
 use crate::format::sections::patches::{Patches, no_old_row};
-use crate::identifiers::{ContentHash, Fingerprint, KeyHash};
+use crate::identifiers::{ContentHash, KeyHash};
 
 /// Tells the recipes of expansions from others. A release that expands patches to other bytes may keep it, as long as they are a valid section.
 const RECIPE_PREFIX: &[u8] = b"expansion 1";
@@ -50,17 +53,31 @@ impl Expansion {
         patches: &Section,
         segments: &SegmentStore,
     ) -> Result<Self, ExpandError> {
-        let (mut sum, mut scratch) = (Fingerprint::default(), Vec::new());
-        let framed = Patches::open(patches.words(), table.seed)?.expand_rows(
+        let opened = Patches::open(patches.words(), table.seed)?;
+        let unpacked = UnpackedOldRows::unpack(table, &opened);
+        let (mut copies, needs_prefetch) = (unpacked.records().peekable(), unpacked.is_empty());
+        let (mut sum, mut scratch) = (unpacked.fingerprint(), Vec::new());
+        let framed = opened.expand_rows(
             table.width,
-            |hash| table.locate_unread(hash).map(|(_, row)| (hash, row)),
-            |(hash, row), buffer| {
+            |hash| match copies.next_if(|(own, _)| *own == hash) {
+                Some((_, record)) => Some(Either::Left(record)),
+                None => table.locate_unread(hash).map(|(_, row)| Either::Right((hash, row))),
+            },
+            |old, buffer| {
+                let (hash, row) = match old {
+                    Either::Left(record) => return Ok(*record),
+                    Either::Right(in_table) => in_table,
+                };
                 let record = row.read(buffer);
                 let fingerprint = table.fingerprint_of_old(*hash, record, &mut scratch);
                 sum = sum.plus(fingerprint.map_err(|error| unusable_old_row(*hash, &error))?);
                 Ok(record)
             },
-            |hashes| table.prefetch_records(hashes),
+            |hashes| {
+                if needs_prefetch {
+                    table.prefetch_records(hashes);
+                }
+            },
         )?;
         let (name, segment) = segments.store(bytemuck::cast_slice(&framed))?;
         let mut section = Section::new(name, segment);

@@ -30,6 +30,7 @@ mod naming;
 mod narrow;
 mod natural_key;
 mod number;
+mod old_rows;
 mod open;
 mod outline;
 mod overlay;

@@ -64,7 +64,7 @@ impl<'s> Row<'s> {
 
     /// Unpacks the row into `buffer`. Returns false if it must be read in place.
     #[inline(always)]
-    fn unpack(self, wanted: &Wanted, buffer: &mut UnpackedRow) -> bool {
+    pub(super) fn unpack(self, wanted: &Wanted, buffer: &mut UnpackedRow) -> bool {
         let (records, slot) = self.place();
         records.packed().is_some_and(|packed| {
             packed.rows.unpack(slot, wanted, buffer).is_ok() || self.replace_damaged(buffer)

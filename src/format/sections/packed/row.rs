@@ -84,7 +84,12 @@ impl UnpackedRow {
     #[inline]
     #[must_use]
     pub fn reader(&self) -> StructReader<'_> {
-        let words = self.words();
+        Self::reader_of(self.words())
+    }
+
+    /// As [`UnpackedRow::reader`], for a copy of [`UnpackedRow::words`].
+    #[inline]
+    pub(crate) fn reader_of(words: &[u64]) -> StructReader<'_> {
         StructReader::within(words, 1, (words[0] >> 32) as u32)
     }
 

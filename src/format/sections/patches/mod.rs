@@ -148,11 +148,12 @@ impl<'s> Patches<'s> {
         self.expand_rows(width, old, |row, _| Ok(*row), prefetch)
     }
 
-    /// As [`Patches::expand`], for old rows that `read` may have to unpack.
+    /// As [`Patches::expand`], for old rows that `read` may have to unpack. `old` is called in the order of
+    /// [`Patches::updated`].
     pub(crate) fn expand_rows<R>(
         self,
         width: RowWidth,
-        old: impl Fn(KeyHash) -> Option<R>,
+        mut old: impl FnMut(KeyHash) -> Option<R>,
         mut read: impl for<'b> FnMut(&'b R, &'b mut UnpackedRow) -> Result<StructReader<'b>, SectionError>,
         prefetch: impl Fn(&[KeyHash]),
     ) -> Result<Words, SectionError> {
