@@ -43,7 +43,7 @@ impl Consumer {
         Some(if state.is_packed() { progress } else { Packing::Running })
     }
 
-    /// Tells whether the consumer serves a packed snapshot whose fingerprints it has yet to check.
+    /// Tells whether the consumer serves a packed snapshot whose slots and fingerprints it has yet to check.
     #[doc(hidden)]
     #[must_use]
     pub fn is_unpacking(&self) -> bool {
@@ -207,7 +207,7 @@ impl Packer {
 }
 
 impl Shared {
-    /// Checks the fingerprints of the current snapshot, unless that was done. The caller has the turn.
+    /// Checks the slots and fingerprints of the current snapshot, unless that was done. The caller has the turn.
     pub(super) fn finish_check(&self) -> BoxFuture<'_, Result<()>> {
         async move {
             let state = self.state.load_full();

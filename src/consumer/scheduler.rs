@@ -149,7 +149,7 @@ impl Scheduler {
         let consequence = match job {
             // That failure was reported, and a repair follows.
             Job::Check if shared.state.load().has_failed_check() => return pause,
-            Job::Check => "the fingerprints of the snapshot cannot be checked yet",
+            Job::Check => "the snapshot cannot be checked yet",
             Job::Unpack => "cannot switch to plain rows yet; calls that borrow a record may be slow",
             Job::Pack => "the rows cannot be packed; the plain ones stay in use",
             Job::MergeRuns => "cannot merge the runs of an index; its lookups stay slower until the next try",

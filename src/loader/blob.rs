@@ -9,9 +9,7 @@ use crate::format::sections::message::SectionError;
 use crate::format::{BlobDescription, BlobHeader, SectionKind};
 use crate::identifiers::TypeId;
 use crate::schema::{Schema, SchemaError, TypeFilter};
-use crate::state::{
-    Indexer, NarrowError, OpenError, Section, State, Step, StepError, TypeSections, TypeStep,
-};
+use crate::state::{NarrowError, OpenError, Section, State, Step, StepError, TypeSections, TypeStep};
 use crate::wire::WireError;
 
 /// A blob whose sections are in memory, except for those of filtered types.
@@ -24,11 +22,7 @@ pub(crate) struct Blob {
 
 impl Blob {
     /// Opens the state of a snapshot. Verifies the sections, unless all of them are sealed. Partial types stay empty.
-    pub(super) fn open(
-        &self,
-        indexer: Option<&Indexer>,
-        segments: &SegmentStore,
-    ) -> Result<State, BlobError> {
+    pub(super) fn open(&self, segments: &SegmentStore) -> Result<State, BlobError> {
         let description = self.header.description();
         let schema = Arc::new(schema_of(description)?.ok_or(BlobError::NoSchema)?);
         let is_whole = |name: &str| self.filter.has(name) && self.filter.part_of(name).is_none();
@@ -43,8 +37,6 @@ impl Blob {
                 name: transition.name.clone(),
                 expected: Some((transition.records, transition.to_fingerprint)),
                 shards: rows.into_iter().zip(keys).collect(),
-                first_index: indexer
-                    .and_then(|indexer| indexer.first_index(&schema, description.key_seed, &transition.name)),
             })
         });
         let state = State::open(

@@ -7,6 +7,7 @@ use futures::future::BoxFuture;
 
 use super::expansion::expanded_bytes;
 use super::fetch::{first_length, wanted_sections};
+use super::packed::wrong_snapshot;
 use super::partial::part_of;
 use super::refused_blobs::RefusedBlobs;
 use super::transfer::{RemoteBlob, TransferError};
@@ -21,19 +22,26 @@ use crate::state::State;
 /// All that a route has read when it comes to a wrong result.
 pub(super) struct Suspects<'a> {
     pub(super) start: Option<&'a State>,
+    /// A state that builds on the same snapshot as the wrong result, if the route has got so far.
+    pub(super) base: Option<&'a State>,
     pub(super) blobs: &'a [Blob],
     pub(super) segments: &'a SegmentStore,
 }
 
 impl Suspects<'_> {
     /// Refuses the `blamed` blobs and returns their `error`, unless a file of this host is damaged
-    /// (keeps semantics 24).
+    /// (keeps semantics 24), or the snapshot below them fails its deferred check (keeps semantics 22).
     pub(super) fn blame(&self, blamed: &[Blob], error: LoadError, refused_blobs: &RefusedBlobs) -> Error {
+        let wrong_snapshot = self.base.and_then(wrong_snapshot);
         let of_start = self.start.map_or(Ok(()), |state| state.recheck(self.segments));
         let sections = self.blobs.iter().flat_map(|blob| blob.fetched.sections.values());
         let of_blobs = self.segments.recheck(sections.map(|section| &**section.segment()), Duration::ZERO);
         if let Err(damage) = of_start.and(of_blobs) {
             return damage.into();
+        }
+        if let Some((object, error)) = wrong_snapshot {
+            refused_blobs.add(object);
+            return error.into();
         }
         blamed.iter().for_each(|blob| refused_blobs.add(&blob.name));
         error.into()

@@ -216,7 +216,7 @@ impl VersionLoader {
         }
     }
 
-    /// Lets the pass that verifies a snapshot do a part of the work of `indexer`.
+    /// Lets `indexer` begin with the rows of a snapshot while the deltas after it are applied.
     pub(crate) fn with_indexer(self, indexer: Indexer) -> Self {
         Self { indexer: Some(indexer), ..self }
     }
@@ -489,7 +489,12 @@ impl VersionLoader {
             let state = state.omitting_plain_rows(omits_plain_rows);
             if let Err(error) = check(&state, &expected, reference.name().to_string(), checks_parts) {
                 // Any of the blobs may be the wrong one.
-                let suspects = Suspects { start: start.as_deref(), blobs: &blobs, segments: &segments };
+                let suspects = Suspects {
+                    start: start.as_deref(),
+                    base: Some(&state),
+                    blobs: &blobs,
+                    segments: &segments,
+                };
                 return Err(suspects.blame(&blobs, error, &refused_blobs));
             }
             blobs.into_iter().filter(|_| checks_parts).for_each(|blob| blob.seal(&state));
@@ -556,18 +561,34 @@ fn build(
     segments: &SegmentStore,
     indexer: Option<&Indexer>,
 ) -> Result<State> {
-    let refuse = |blob: &Blob, source: BlobError| {
+    let refuse = |base: Option<&State>, blob: &Blob, source: BlobError| {
         let error = LoadError::Blob { object: blob.name.clone(), source };
-        Suspects { start, blobs, segments }.blame(std::slice::from_ref(blob), error, refused_blobs)
+        Suspects { start, base, blobs, segments }.blame(std::slice::from_ref(blob), error, refused_blobs)
     };
-    let (mut state, deltas) = match (start, blobs) {
-        (Some(state), deltas) => (state.clone(), deltas),
-        (None, [snapshot, deltas @ ..]) => {
-            let whole = snapshot.open(indexer, segments).map_err(|error| refuse(snapshot, error))?;
-            (snapshot.open_parts(whole, segments)?.map_err(|error| refuse(snapshot, error))?, deltas)
-        }
-        (None, []) => unreachable!("a route without a current state begins with a snapshot"),
+    let apply = |base: &State, deltas: &[Blob]| {
+        apply_deltas(base.clone(), deltas, segments, |delta, error| refuse(Some(base), delta, error))
     };
+    if let Some(start) = start {
+        return apply(start, blobs);
+    }
+    let (snapshot, deltas) =
+        blobs.split_first().expect("a route without a current state begins with a snapshot");
+    let whole = snapshot.open(segments).map_err(|error| refuse(None, snapshot, error))?;
+    let base = snapshot.open_parts(whole, segments)?.map_err(|error| refuse(None, snapshot, error))?;
+    match indexer.filter(|_| !deltas.is_empty()) {
+        // Patches are decoded one after the other, which leaves threads idle.
+        Some(indexer) => rayon::join(|| apply(&base, deltas), || indexer.prepare_bases(&base)).0,
+        None => apply(&base, deltas),
+    }
+}
+
+/// Applies `deltas` in order. `refuse` makes the error for a delta that does not fit.
+fn apply_deltas(
+    mut state: State,
+    deltas: &[Blob],
+    segments: &SegmentStore,
+    refuse: impl Fn(&Blob, BlobError) -> Error,
+) -> Result<State> {
     let steps: Option<Vec<_>> = deltas.iter().map(Blob::independent_step).collect();
     let steps = steps.filter(|steps| steps.len() > 1);
     let is_tried_together = steps.is_some();

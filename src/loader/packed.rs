@@ -72,7 +72,7 @@ impl VersionLoader {
         }
     }
 
-    /// Tells whether a state with these `forms` is returned before its fingerprints are known. The caller must
+    /// Tells whether a state with these `forms` is returned before its slots and fingerprints are checked. The caller must
     /// then [check its snapshot](crate::state::State::check_snapshot).
     pub(super) fn defers_check_of(&self, forms: NeededForms) -> bool {
         // Only the manifest has the fingerprints of a part, and they are those after the deltas.
@@ -88,6 +88,19 @@ impl VersionLoader {
     pub(crate) fn refuse_snapshot(&self, object: String, error: OpenError) -> Error {
         self.refused_blobs.add(&object);
         LoadError::Blob { object, source: error.into() }.into()
+    }
+
+    /// Finishes the deferred check of a `state` that is not served yet. If it fails, keeps the snapshot out of the next
+    /// routes and returns true.
+    pub(crate) async fn refuses_snapshot_of(&self, state: Arc<State>) -> bool {
+        let refused_blobs = Arc::clone(&self.refused_blobs);
+        workers::run(move || {
+            let Some((object, error)) = wrong_snapshot(&state) else { return false };
+            tracing::warn!(%error, "a snapshot has failed its check; loading the version on another route");
+            refused_blobs.add(object);
+            true
+        })
+        .await
     }
 
     /// Prepares the packed rows of `blob`, which lies on a route to the version of `manifest`.
@@ -148,6 +161,18 @@ impl VersionLoader {
             seals.extend(rows.seal());
         }
         Ok(Some((forms.section_of(rows), seals)))
+    }
+}
+
+/// Finishes the deferred check of the snapshot that `state` builds on. If it fails, returns the name of the snapshot
+/// and the reason.
+pub(super) fn wrong_snapshot(state: &State) -> Option<(&str, LoadError)> {
+    let name = state.snapshot_with_deferred_check()?;
+    let object = name.to_owned();
+    match state.check_snapshot(|| false) {
+        Err(failure) => Some((name, LoadError::Blob { object, source: failure.error.into() })),
+        // The check in the background may have been faster.
+        Ok(()) => state.has_failed_check().then_some((name, LoadError::Refused { object })),
     }
 }
 

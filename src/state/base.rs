@@ -1,8 +1,8 @@
 //! The base of a table: the shards of one snapshot.
 
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
 
 use super::ShardedSections;
 use super::records::Records;
@@ -10,12 +10,11 @@ use super::row::Row;
 use super::rows_fingerprint;
 use super::section::Section;
 use crate::cache::ServedShard;
-use crate::format::sections::index::Buckets;
 use crate::format::sections::message::SectionError;
 use crate::format::sections::packed::PackedRows;
 use crate::format::sections::shard::{Populated, ShardKeys, ShardRows};
 use crate::format::sections::sharding::Sharding;
-use crate::identifiers::{ContentHash, Fingerprint, KeyHash, TypeId};
+use crate::identifiers::{Fingerprint, KeyHash, TypeId};
 use crate::index::bits::{SharedBits, ones};
 use crate::segment::SegmentBytes;
 use crate::wire::WireError;
@@ -32,8 +31,6 @@ pub(crate) struct Base {
     records: u64,
     /// Whether its consumer packs rows. The shards of an empty base cannot tell.
     pub(super) wants_packing: AtomicBool,
-    /// The recipe and the run of an index that was built while the slots were verified, until a state has it.
-    pub(super) first_run: Mutex<Option<(ContentHash, Arc<Buckets>)>>,
 }
 
 /// The rows of one shard and the perfect hash that finds them.
@@ -89,7 +86,7 @@ impl Base {
         &self.shards
     }
 
-    /// Tells whether the fingerprint is checked only after the base was opened.
+    /// Tells whether slots and fingerprint are checked only after the base was opened.
     pub(super) fn defers_check(&self) -> bool {
         self.shards.iter().any(|shard| shard.records.defers_check())
     }

@@ -8,7 +8,7 @@ use rayon::prelude::*;
 use super::base::{Base, BaseError, Shard};
 use super::packed::{KeptBytes, SnapshotFacts};
 use super::rows_fingerprint::{PackedSum, ROWS_AHEAD};
-use super::{ContentError, FirstIndex, Section, State, Table};
+use super::{ContentError, Section, State, Table};
 use crate::error::{Classify, ErrorKind};
 use crate::format::Tags;
 use crate::identifiers::{DatasetId, Fingerprint, KeySeed, TypeId, Version};
@@ -30,8 +30,6 @@ pub(crate) struct TypeSections {
     pub(crate) expected: Option<(u64, Fingerprint)>,
     /// The sections of each shard, in shard order.
     pub(crate) shards: Vec<ShardedSections>,
-    /// The index to build if the slots are verified.
-    pub(crate) first_index: Option<FirstIndex>,
 }
 
 impl State {
@@ -57,7 +55,7 @@ impl State {
         let open = |(index, sections): (usize, Option<TypeSections>)| {
             let mut table = Table::empty(&schema, TypeIndex(index as u32), seed);
             if let Some(sections) = sections {
-                table.open_base(sections.shards, sections.expected, verify, sections.first_index.as_ref())?;
+                table.open_base(sections.shards, sections.expected, verify)?;
             }
             Ok(Arc::new(table))
         };
@@ -96,8 +94,8 @@ impl State {
     pub(crate) fn open_part(&mut self, name: &str, shards: Vec<ShardedSections>) -> Result<(), OpenError> {
         let table = self.tables.iter_mut().find(|table| table.name() == name);
         let table = Arc::make_mut(table.expect("the state has the type"));
-        table.open_base(shards, None, false, None)?;
-        table.fingerprint = verify_base(table, None)?;
+        table.open_base(shards, None, false)?;
+        table.fingerprint = verify_base(table)?;
         Ok(())
     }
 }
@@ -109,7 +107,6 @@ impl Table {
         shards: Vec<ShardedSections>,
         expected: Option<(u64, Fingerprint)>,
         verify: bool,
-        first_index: Option<&FirstIndex>,
     ) -> Result<(), OpenError> {
         let base =
             Base::open(shards).map_err(|error| OpenError::Base { name: self.name().to_owned(), error })?;
@@ -118,8 +115,8 @@ impl Table {
         self.base = Arc::new(base);
         self.attach_published();
         let (records, fingerprint) = expected.unwrap_or((self.count, Fingerprint::default()));
-        let found = if verify { verify_base(self, first_index)? } else { fingerprint };
-        // `State::check_snapshot` sums up the shards that were left out.
+        let found = if verify { verify_base(self)? } else { fingerprint };
+        // `State::check_snapshot` verifies the shards that were left out.
         self.fingerprint = if self.base.defers_check() { fingerprint } else { found };
         Ok(self.check_content(records, fingerprint)?)
     }
@@ -136,26 +133,16 @@ impl Table {
     }
 }
 
-/// Verifies all slots of the base and computes its fingerprint, without the shards whose check is deferred.
-fn verify_base(table: &Table, first_index: Option<&FirstIndex>) -> Result<Fingerprint, OpenError> {
-    let shards = table.base.shards();
-    // If whole rows are unpacked anyway, that pass verifies the slots, and the index needs only its own fields.
-    let unpacks_rows = |shard: &Shard| shard.rows_to_unpack_for_fingerprint().is_some();
-    let first_index = first_index.filter(|_| table.base.defers_check() || !shards.iter().any(unpacks_rows));
-    let has_verified_slots = first_index.is_some_and(|index| index.verify_and_build(table));
-    let fingerprints = shards.par_iter().enumerate().map(|(number, shard)| {
-        match (shard.records.defers_check(), has_verified_slots) {
-            (true, true) => Ok(Fingerprint::default()),
-            (true, false) => verify_slots(table, number as u32, shard).map(|()| Fingerprint::default()),
-            (false, true) => fingerprint_of(table, shard),
-            (false, false) => verify_shard(table, number as u32, shard),
-        }
-    });
+/// Verifies the slots of the base and computes its fingerprint, without the shards whose check is deferred.
+fn verify_base(table: &Table) -> Result<Fingerprint, OpenError> {
+    let shards = table.base.shards().par_iter().enumerate();
+    let due = shards.filter(|(_, shard)| !shard.records.defers_check());
+    let fingerprints = due.map(|(number, shard)| verify_shard(table, number as u32, shard));
     fingerprints.try_reduce(Fingerprint::default, |left, right| Ok(left.plus(right)))
 }
 
 /// Verifies all slots of the shard `number`, and computes its fingerprint. A packed row is unpacked once for both.
-fn verify_shard(table: &Table, number: u32, shard: &Shard) -> Result<Fingerprint, OpenError> {
+pub(super) fn verify_shard(table: &Table, number: u32, shard: &Shard) -> Result<Fingerprint, OpenError> {
     let Some(rows) = shard.rows_to_unpack_for_fingerprint() else {
         verify_slots(table, number, shard)?;
         return fingerprint_of(table, shard);
@@ -185,7 +172,7 @@ fn verify_slots(table: &Table, number: u32, shard: &Shard) -> Result<(), OpenErr
 }
 
 /// Computes the fingerprint of a shard of `table`.
-pub(super) fn fingerprint_of(table: &Table, shard: &Shard) -> Result<Fingerprint, OpenError> {
+fn fingerprint_of(table: &Table, shard: &Shard) -> Result<Fingerprint, OpenError> {
     let fingerprint = shard.fingerprint(TypeId::of(table.name()));
     fingerprint.map_err(|(slot, error)| wrong_slot(table, shard, slot, malformed(error)))
 }
@@ -198,7 +185,7 @@ fn wrong_slot(table: &Table, shard: &Shard, slot: u32, problem: String) -> OpenE
 /// Verifies that `record`, which has at least its key, is the right one for a slot of the shard `number`.
 /// Returns the problem with the slot.
 #[inline]
-pub(super) fn verify_slot(
+fn verify_slot(
     table: &Table,
     number: u32,
     shard: &Shard,

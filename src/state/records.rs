@@ -117,7 +117,7 @@ impl Records {
         }
     }
 
-    /// Tells whether the fingerprint is checked only after the base was opened.
+    /// Tells whether slots and fingerprint are checked only after the base was opened.
     pub(super) fn defers_check(&self) -> bool {
         self.published.as_ref().is_some_and(|published| published.defers_check)
     }

@@ -84,7 +84,6 @@ impl State {
         let bases = types().filter(|recorded| !recorded.base.is_empty()).map(|recorded| TypeSections {
             name: recorded.name.clone(),
             expected: None,
-            first_index: None,
             shards: recorded.base.iter().map(|shard| (section(&shard.rows), section(&shard.keys))).collect(),
         });
         let (dataset, version, seed) = (current.dataset, current.manifest.version, current.key_seed);

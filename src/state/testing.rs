@@ -48,7 +48,7 @@ pub(crate) fn base_of(items: &Items) -> State {
     let encoder = TableEncoder { table: &filled.tables()[0], segments: &segments, blob: None };
     let shards = encoder.write_base(super::encode::StoredForm::Plain, || false).unwrap();
     let expected = Some((items.len() as u64, fingerprint_of(items)));
-    let types = vec![TypeSections { name: "Item".to_owned(), expected, shards, first_index: None }];
+    let types = vec![TypeSections { name: "Item".to_owned(), expected, shards }];
     State::open(DatasetId([1; 16]), Version(1), SEED, schema, Tags::new(), types, true).unwrap()
 }
 

@@ -5,7 +5,11 @@
 
 use std::fs;
 
+use hollowcast::consumer::{Memory, Wait};
+use hollowcast::{Consumer, Dataset};
+
 use crate::support::airports::airports;
+use crate::support::flawed_snapshots::{Flaw, spoil_newest_snapshot};
 use crate::support::service::Service;
 use crate::support::waiting::{WithDeadline, until};
 use crate::support::{RunResult, Sandbox};
@@ -168,6 +172,10 @@ fn a_consumer_starts_without_the_store_from_the_state_directory_of_the_other_rel
         }
         let before = Reader::start(&first, "before", "host");
         before.serves(2);
+        // An older release does not continue the check of a packed snapshot.
+        if first.snapshot_formats() == [3] {
+            has_sealed_packed_shards(first.folder().join("host").to_str().unwrap(), 1);
+        }
         fs::remove_dir_all(first.dataset()).unwrap();
         Reader::start(&second, "after", "host").serves(2);
         before.serves(2);
@@ -543,9 +551,7 @@ fn since_packed_snapshots_both_releases_share_a_state_directory_and_restart_with
             }
         }
         for host in [shared, own] {
-            until(|| {
-                (sealed_packed_shards(host) >= 2).then_some(()).ok_or(format!("{host} has no new base"))
-            });
+            has_sealed_packed_shards(host, 2);
         }
         for reader in readers {
             reader.0.terminate();
@@ -558,6 +564,53 @@ fn since_packed_snapshots_both_releases_share_a_state_directory_and_restart_with
             restarted.0.answers("/api/airports/Airport?q=turn+12&limit=700", "Airport 12 of turn 12");
         }
     }
+}
+
+/// The older release has left a note for the sound type, with which it would resume the check of the other type too.
+#[test]
+#[ignore = "needs an older release"]
+fn since_packed_snapshots_neither_release_seals_swapped_rows_in_a_shared_state_directory() {
+    const WRONG_SLOT: &str = "has a record that belongs to another slot";
+    let [older, newer] = releases();
+    fs::create_dir_all(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let on_disk = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let host = on_disk.path().to_str().unwrap();
+    let files = [("Airport", 1), ("Heliport", 2)].map(|(name, turn)| {
+        format!("{name}={}", newer.file(&format!("{name}.csv"), airports(ROWS, turn)).display())
+    });
+    newer.run("publish", &[&files[0], &files[1], "--key=Airport=icao", "--key=Heliport=icao"]).succeeds();
+    let sound = Reader::start(&older, "sound", host);
+    sound.serves(1);
+    has_sealed_packed_shards(host, 2);
+    sound.0.terminate();
+    fs::remove_dir_all(on_disk.path().join("current")).unwrap();
+
+    // This job ends before any of its tasks has run.
+    tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
+        let dataset = Dataset::open(newer.dataset()).unwrap();
+        spoil_newest_snapshot(&dataset, Flaw::Swap).await.unwrap();
+        let builder = Consumer::builder(&dataset).memory(Memory::Mapped(Some(host.into()))).unpacks_lookups();
+        assert!(builder.wait(Wait::Never).start().await.unwrap().is_unpacking());
+    });
+    for (release, name) in [(&older, "a"), (&newer, "b"), (&older, "c"), (&newer, "d")] {
+        let reader = Reader::start(release, name, host);
+        reader.0.logs(WRONG_SLOT);
+        drop(reader);
+        assert_eq!(sealed_packed_shards(host), 2, "after reader {name}");
+    }
+    for release in [&older, &newer] {
+        let watch = release.run("watch", &["--until", "1", "--state-dir", host]);
+        assert!(watch.code != 0 && watch.stderr.contains(WRONG_SLOT), "{watch:?}");
+    }
+    assert_eq!(sealed_packed_shards(host), 2);
+}
+
+/// Waits until the state directory `host` has at least `count` sealed packed shards.
+#[track_caller]
+fn has_sealed_packed_shards(host: &str, count: usize) {
+    until(|| {
+        (sealed_packed_shards(host) >= count).then_some(()).ok_or(format!("{host} has too few sealed shards"))
+    });
 }
 
 fn sealed_packed_shards(host: &str) -> usize {

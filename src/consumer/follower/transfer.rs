@@ -86,14 +86,22 @@ impl Follower {
                 "files in use were changed in the state directory; loading the next version without them"
             );
         }
-        let (mut new, transfer) = self.load(entry, target, is_intact).await?;
+        let (mut new, mut transfer) = self.load(entry, target, is_intact).await?;
         // From here on, the program can see the version (keeps semantics 36).
         self.tail.recorded().await;
         if self.own().is_none() {
             self.check_types(entry, self.loader.filter().unknown_to(new.state.schema())).await?;
         }
         let has_choice = self.loaded.is_some() || self.substitute(entry, target).is_some();
-        new.state = match self.indexed(Arc::clone(&new.state), is_intact).await {
+        let mut indexed = self.indexed(Arc::clone(&new.state), is_intact).await;
+        // A snapshot that is not checked yet may repeat a record, for which a unique index is not to blame.
+        if indexed.as_ref().is_err_and(|error| !error.is_of_host())
+            && self.loader.refuses_snapshot_of(Arc::clone(&new.state)).await
+        {
+            (new, transfer) = Box::pin(self.load(entry, target, false)).await?;
+            indexed = self.indexed(Arc::clone(&new.state), false).await;
+        }
+        new.state = match indexed {
             Err(error) if has_choice && !error.is_of_host() => {
                 self.record_fallback(&new).await;
                 return Err(self.refuse_as_incompatible(&new, &error));

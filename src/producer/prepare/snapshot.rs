@@ -39,7 +39,6 @@ fn write_types(
         name: base.encoder.table.name().to_owned(),
         expected: Some(expected),
         shards,
-        first_index: None,
     });
     Ok(types.collect())
 }

@@ -194,7 +194,7 @@ impl Table {
     ) -> Result<Self, CompactionError> {
         let shards = TableEncoder { table: self, segments, blob: None }.write_base(form, stopped)?;
         let (mut table, packs_later) = (self.emptied(), form == StoredForm::Plain && self.packs_changes());
-        table.open_base(shards, Some((self.count, self.fingerprint)), !packs_later, None)?;
+        table.open_base(shards, Some((self.count, self.fingerprint)), !packs_later)?;
         if packs_later {
             table.verify_shard_by_shard()?;
         }

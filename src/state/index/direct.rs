@@ -44,6 +44,14 @@ impl DirectField {
         None
     }
 
+    /// Returns the pointer of a text that every record has, because no union contains it.
+    pub(super) fn unconditional_text(&self) -> Option<u32> {
+        match self.slot {
+            Slot::Text { pointer } if self.conditions.is_empty() => Some(pointer),
+            _ => None,
+        }
+    }
+
     /// Passes the key of `record` to `each`, and tells it whether that is null. `scratch` is overwritten.
     #[inline(always)]
     pub(super) fn visit(

@@ -87,8 +87,6 @@ pub(super) enum Problem {
     Handle { declared: String, asked: String },
     #[error("a record cannot be read: {0}")]
     Record(#[from] WireError),
-    #[error("a slot of its type {0}")]
-    Slot(String),
     #[error("its file cannot be read: {0}; empty the state directory")]
     Section(#[from] SectionError),
     #[error(transparent)]

@@ -3,14 +3,13 @@
 //! A derived section that contains only its recipe states that a table has no duplicates in a unique index. This recipe
 //! covers the fingerprint of the table instead of sections.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use rayon::prelude::*;
 
 use super::budget::{Budget, INDEXES_AT_ONCE};
 use super::count::Counts;
 use super::error::Problem;
-use super::first::FirstIndex;
 use super::links::Links;
 use super::plan::{Keys, Plan};
 use super::run::Run;
@@ -21,8 +20,7 @@ use super::warnings::Warnings;
 use super::{Declarations, Index, IndexDefinition, IndexError, IndexKind, IntervalDefinition, IntervalIndex};
 use crate::cache::{CacheError, SegmentStore};
 use crate::format::sections::index::KeyOrder;
-use crate::identifiers::{ContentHash, KeySeed};
-use crate::schema::Schema;
+use crate::identifiers::ContentHash;
 use crate::state::State;
 use crate::state::typed::table_index;
 use crate::workers::map_few_at_once;
@@ -67,32 +65,38 @@ impl Indexer {
             let earlier: Vec<_> = earlier.iter().map(|state| &state.interval_indexes[*at]).collect();
             self.build_intervals(state, definition, &earlier).map_err(|problem| problem.of(definition.name()))
         })?;
-        for table in &state.tables {
-            *table.base.first_run.lock().unwrap_or_else(PoisonError::into_inner) = None;
-        }
         Ok(Arc::new(State { indexes: indexes.into(), interval_indexes: intervals.into(), ..state.clone() }))
     }
 
-    /// Returns the index that is built while a snapshot of a type in `schema` is verified.
+    /// Puts the runs for the bases of `state` into the state directory, where [`Indexer::index`] finds them.
     ///
-    /// Types are verified side by side, so only a few of them have one. [`Indexer::index`] reports a wrong field.
-    pub(crate) fn first_index(
-        &self,
-        schema: &Arc<Schema>,
-        seed: KeySeed,
-        type_name: &str,
-    ) -> Option<FirstIndex> {
-        let mut firsts: Vec<&(IndexDefinition, bool)> = Vec::new();
-        for declared in self.declared.indexes.iter().filter(|(index, _)| index.kind != IndexKind::Sorted) {
-            if firsts.iter().all(|(first, _)| first.type_name != declared.0.type_name) {
-                firsts.push(declared);
-            }
+    /// These runs do not depend on the deltas, so idle threads can build them meanwhile. Errors are ignored, because
+    /// [`Indexer::index`] meets them again.
+    pub(crate) fn prepare_bases(&self, state: &State) {
+        if self.source.segments.reusable().is_none() {
+            return;
         }
-        firsts.truncate(INDEXES_AT_ONCE);
-        let (definition, ignores_case) = firsts.iter().find(|(first, _)| first.type_name == type_name)?;
-        schema.find_type(type_name)?;
-        let plan = Plan::new(schema, seed, definition, self.keys(), *ignores_case).ok()?;
-        Some(FirstIndex { plan, source: self.source.clone(), budget: Budget::for_each_of(firsts.len()) })
+        let budget = Budget::for_each_of(1);
+        for (definition, ignores_case) in &self.declared.indexes {
+            let _ = self.prepare_base(state, definition, *ignores_case, budget);
+        }
+    }
+
+    fn prepare_base(
+        &self,
+        state: &State,
+        definition: &IndexDefinition,
+        ignores_case: bool,
+        budget: Budget,
+    ) -> Result<(), Problem> {
+        let table = &state.tables[table_index(&definition.type_name, state)?];
+        let plan = Plan::new(state.schema(), state.seed(), definition, self.keys(), ignores_case)?;
+        let Some(span) = Span::all(table).into_iter().find(|span| span.is_base) else { return Ok(()) };
+        let keys = SpanKeys { plan: &plan, table, span: &span };
+        if self.source.find(keys, &[])?.is_none() {
+            self.source.build(keys, budget)?;
+        }
+        Ok(())
     }
 
     fn keys(&self) -> Keys<'static> {
@@ -160,7 +164,7 @@ impl Indexer {
                 Span::few(&table, earlier.iter().flat_map(|index| &index.runs).map(|run| &run.span))
             }
         };
-        let keys_of = |span| SpanKeys { plan: &plan, table: &table, span, verifies_slots: false };
+        let keys_of = |span| SpanKeys { plan: &plan, table: &table, span };
         let found = spans.par_iter().map(|span| self.source.find(keys_of(span), earlier));
         let together =
             if plan.axis.is_some() { self.declared.intervals.len() } else { self.declared.indexes.len() };

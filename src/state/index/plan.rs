@@ -90,7 +90,7 @@ impl Plan {
     }
 
     /// Iterates over the pointers of a record that lead to `fields`.
-    pub(super) fn pointers(fields: &[IndexField]) -> impl Iterator<Item = u16> {
+    fn pointers(fields: &[IndexField]) -> impl Iterator<Item = u16> {
         fields.iter().filter_map(|field| Some(field.pointer? as u16))
     }
 

@@ -1,6 +1,6 @@
 //! Finds the run for a span, or chooses its form and builds it.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::Index;
@@ -32,17 +32,15 @@ pub(super) struct RunSource {
 }
 
 impl RunSource {
-    /// Finds a run in an earlier state, in the base, or in the state directory. Returns `None` if it is missing
-    /// or damaged.
+    /// Finds a run in an earlier state or in the state directory. Returns `None` if it is missing or damaged.
     ///
     /// A run with keys will do where cells would be built: sharing it takes less memory than a second run.
     pub(super) fn find(&self, keys: SpanKeys<'_>, earlier: &[&Index]) -> Result<Option<Run>, Problem> {
         let forms = self.cell_layout(keys).map(Some).into_iter().chain([None]);
         let forms: Vec<_> = forms.map(|cells| (recipe(keys, cells), cells)).collect();
         let run = |(recipe, cells), buckets| Some(Run { recipe, buckets, cells, span: keys.span.clone() });
-        let first = keys.table.base.first_run.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let known = earlier.iter().flat_map(|index| &index.runs).map(|run| (run.recipe, &run.buckets));
-        for (recipe, buckets) in known.chain(first.iter().map(|(recipe, buckets)| (*recipe, buckets))) {
+        for (recipe, buckets) in known {
             if let Some(form) = forms.iter().find(|form| form.0 == recipe) {
                 return Ok(run(*form, Arc::clone(buckets)));
             }

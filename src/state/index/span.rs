@@ -39,8 +39,6 @@ struct Part {
 
 /// Consecutive rows of a span in one shard or changes section.
 pub(super) struct Piece<'t> {
-    /// The number of the shard or section.
-    pub(super) number: u32,
     /// `None` for changes.
     pub(super) shard: Option<&'t Shard>,
     pub(super) records: &'t Records,
@@ -143,7 +141,7 @@ impl Span {
             let shard = self.is_base.then(|| &table.base.shards()[part.number as usize]);
             let records =
                 shard.map_or_else(|| table.overlay.section(part.number).records(), |shard| &shard.records);
-            (!rows.is_empty()).then_some(Piece { number: part.number, shard, records, rows, start })
+            (!rows.is_empty()).then_some(Piece { shard, records, rows, start })
         })
     }
 

@@ -3,12 +3,15 @@
 use std::collections::HashSet;
 use std::ops::Range;
 
+use super::IndexValue;
+use super::direct::DirectField;
 use super::error::Problem;
+use super::key::verbatim;
 use super::plan::Plan;
 use super::span::{Piece, Span};
-use crate::format::sections::packed::{UnpackedRow, Wanted};
+use crate::format::sections::packed::{TextReader, UnpackedRow};
 use crate::state::Table;
-use crate::state::open::verify_slot;
+use crate::state::records::Records;
 use crate::state::rows_fingerprint::ROWS_AHEAD;
 
 /// The most rows by which the keys of a span are judged.
@@ -22,17 +25,24 @@ pub(super) struct SpanKeys<'a> {
     pub(super) plan: &'a Plan,
     pub(super) table: &'a Table,
     pub(super) span: &'a Span,
-    /// Whether [`SpanKeys::read`] also verifies that each slot of the base has the right record.
-    pub(super) verifies_slots: bool,
 }
 
 impl SpanKeys<'_> {
     /// Passes the keys of some rows to `push`, in order and with the numbers of their rows.
     #[inline]
     pub(super) fn read(&self, numbers: Range<u32>, mut push: impl FnMut(&[u8], u32)) -> Result<(), Problem> {
-        let (mut reader, mut buffer, wanted) =
-            (self.plan.key_reader(), UnpackedRow::default(), self.wanted());
-        for Piece { number, shard, records, rows, start } in self.span.pieces(self.table, numbers) {
+        let (mut reader, mut buffer) = (self.plan.key_reader(), UnpackedRow::default());
+        for Piece { shard, records, rows, start } in self.span.pieces(self.table, numbers) {
+            if let Some(texts) = self.text_reader(records) {
+                texts.for_each(rows, |row, text| {
+                    if let Some(key) = text.and_then(|text| verbatim(&[IndexValue::Data(text)])) {
+                        push(key, start + row);
+                        return Ok(());
+                    }
+                    reader.visit(records.row(row), |key, _| push(key, start + row))
+                })?;
+                continue;
+            }
             let is_plain = records.packed().is_none();
             if is_plain {
                 records.read_ahead();
@@ -41,11 +51,8 @@ impl SpanKeys<'_> {
                 if is_plain && let Some(ahead) = records.get(row + ROWS_AHEAD) {
                     self.plan.prefetch(ahead);
                 }
-                let record = records.row(row).read_in_order(&wanted, &mut buffer);
-                if let Some(shard) = shard.filter(|_| self.verifies_slots) {
-                    verify_slot(self.table, number, shard, row, record).map_err(Problem::Slot)?;
-                }
                 if shard.is_none_or(|shard| shard.populated(row)) {
+                    let record = records.row(row).read_in_order(&self.plan.wanted, &mut buffer);
                     reader.visit_record(record, |key, _| push(key, start + row))?;
                 }
             }
@@ -67,12 +74,9 @@ impl SpanKeys<'_> {
         Ok(KEYS_PER_REPEAT * (keys - hashes.len()) <= keys)
     }
 
-    /// Returns the pointers of a packed row that are read.
-    fn wanted(&self) -> Wanted {
-        match (self.verifies_slots, &self.table.keys) {
-            (false, _) => self.plan.wanted.clone(),
-            (true, keys) if keys.is_keyless() => Wanted::ALL,
-            (true, keys) => Wanted::only(keys.pointers().chain(Plan::pointers(&self.plan.fields))),
-        }
+    /// Returns a reader if the rows are packed, and their key is a single text.
+    fn text_reader<'r>(&self, records: &'r Records) -> Option<TextReader<'r>> {
+        let pointer = self.plan.direct.as_ref().and_then(DirectField::unconditional_text)?;
+        records.packed()?.rows.text_reader(pointer as usize)
     }
 }

@@ -1,7 +1,7 @@
-//! The check of a packed snapshot that is served before its fingerprints are known (keeps semantics 22).
+//! The check of a packed snapshot that is served before its slots and fingerprints are verified (keeps semantics 22).
 //!
-//! Its hashes and slots were checked when it was opened. The progress is noted after each shard, so that the next
-//! process continues there. Sections get their seals only at the end.
+//! Its hashes, its signature and its plain shards were checked when it was opened. The progress is noted after each
+//! shard, so that the next process continues there. Sections get their seals only at the end.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,7 +11,7 @@ use crate::cache::{CheckFile, CheckProgress, PendingSeal, SegmentStore};
 use crate::format::sections::message::SectionError;
 use crate::identifiers::Fingerprint;
 use crate::state::base::Shard;
-use crate::state::open::fingerprint_of;
+use crate::state::open::verify_shard;
 use crate::state::{ContentError, OpenError, State, Table};
 
 /// What a state knows of packed snapshots. The states that come from it inherit this.
@@ -63,9 +63,9 @@ impl DeferredCheck {
 }
 
 impl State {
-    /// Begins the check of the snapshot `object`, if tables were opened without their fingerprints.
+    /// Begins the check of the snapshot `object`, if shards were opened without it.
     ///
-    /// A snapshot that has failed on this host before is checked at once.
+    /// A snapshot is checked at once if it has failed on this host before, or if older releases cannot be kept from it.
     pub(crate) fn with_deferred_check(
         self,
         object: &str,
@@ -76,14 +76,9 @@ impl State {
             .map(|table| UncheckedTable::of(table, segments).expect("packed rows have a state directory"))
             .collect();
         for unchecked in &tables {
-            match unchecked.progress() {
-                Some(CheckProgress::Failed) => {
-                    _ = unchecked.check(object, &|| false).map_err(|failure| failure.error)?;
-                }
-                Some(progress) => unchecked.note.write(object, progress),
-                None => {
-                    unchecked.note.write(object, CheckProgress::Summed { shards: 0, sum: Fingerprint(0) });
-                }
+            let progress = unchecked.progress().unwrap_or(CheckProgress::NOT_BEGUN);
+            if progress == CheckProgress::Failed || !unchecked.note.begin(object, progress) {
+                unchecked.check(object, &|| false).map_err(|failure| failure.error)?;
             }
         }
         Ok(if tables.is_empty() {
@@ -126,9 +121,14 @@ impl State {
         self.snapshot.is_recorded_as_packed
     }
 
-    /// Returns the name of the snapshot that this state builds on, until its fingerprints were checked.
+    /// Returns the name of the snapshot that this state builds on, until it was checked.
     pub(crate) fn unchecked_snapshot(&self) -> Option<&str> {
         self.snapshot.check.as_ref().filter(|check| check.pending().is_some()).map(|check| &check.object[..])
+    }
+
+    /// As [`State::unchecked_snapshot`], but also after the check has ended.
+    pub(crate) fn snapshot_with_deferred_check(&self) -> Option<&str> {
+        self.snapshot.check.as_ref().map(|check| &check.object[..])
     }
 
     /// Tells whether the snapshot that this state builds on, or the host's copy of it, was found to be wrong.
@@ -157,8 +157,8 @@ impl State {
         }
     }
 
-    /// Checks the fingerprints of the snapshot, and seals its sections. If `stopped` returns true before the end,
-    /// the next call continues, also in another process.
+    /// Checks the slots and fingerprints of the snapshot, and seals its sections. If `stopped` returns true before the
+    /// end, the next call continues, also in another process.
     pub(crate) fn check_snapshot(&self, stopped: impl Fn() -> bool) -> Result<(), CheckFailure> {
         let Some(check) = &self.snapshot.check else { return Ok(()) };
         let tables = check.pending().as_ref().map(|pending| pending.tables.clone()).unwrap_or_default();
@@ -195,15 +195,17 @@ impl UncheckedTable {
             let files = self.table.mapped_sections().map(|section| &**section.segment());
             let is_local = self.segments.recheck(files, Duration::ZERO).is_err();
             if !is_local {
-                self.note.write(object, CheckProgress::Failed);
+                self.note.finish(object, CheckProgress::Failed);
             }
             CheckFailure { error, is_local }
         })
     }
 
-    /// Fails if the file is damaged. The note would otherwise pass a wrong sum on to the next download.
-    fn fingerprint_of_shard(&self, shard: &Shard) -> Result<Fingerprint, OpenError> {
-        let fingerprint = fingerprint_of(&self.table, shard)?;
+    /// Verifies the slots of a shard, and returns its fingerprint.
+    ///
+    /// Also fails if the file is damaged. The note would otherwise pass a wrong sum on to the next download.
+    fn check_shard(&self, number: usize, shard: &Shard) -> Result<Fingerprint, OpenError> {
+        let fingerprint = verify_shard(&self.table, number as u32, shard)?;
         let rows = match &shard.records.published {
             Some(published) => published.packed_section(),
             None => shard.records.section(),
@@ -229,11 +231,11 @@ impl UncheckedTable {
         if found != expected {
             return Err(ContentError::Fingerprint { name: table.name().to_owned(), expected, found }.into());
         }
-        self.note.write(object, CheckProgress::Summed { shards: table.base.shards().len(), sum: found });
+        self.note.finish(object, CheckProgress::Summed { shards: table.base.shards().len(), sum: found });
         Ok(true)
     }
 
-    /// Adds the fingerprints of the shards that no process has summed up yet. Returns `None` if it was `stopped`.
+    /// Verifies and sums up the shards that no process has checked yet. Returns `None` if it was `stopped`.
     fn sum_of_shards(
         &self,
         object: &str,
@@ -253,7 +255,7 @@ impl UncheckedTable {
             if stopped() {
                 return Ok(None);
             }
-            found = found.plus(self.fingerprint_of_shard(shard)?);
+            found = found.plus(self.check_shard(done, shard)?);
             done += 1;
         }
     }

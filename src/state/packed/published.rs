@@ -27,7 +27,7 @@ pub(crate) struct PublishedRows {
     /// The size of the plain rows, if it is known.
     plain_bytes: Option<u64>,
     estimated_bytes: u64,
-    /// Whether the fingerprint is checked only after the base was opened.
+    /// Whether slots and fingerprint are checked only after the base was opened.
     pub(crate) defers_check: bool,
     segments: SegmentStore,
     /// The child of a fork must neither wait for `turn` nor write to the state directory of its parent.

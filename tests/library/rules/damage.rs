@@ -356,7 +356,7 @@ async fn sections_without_seals_are_verified_and_not_fetched_semantics_24() {
 /// No hash shows such damage, so the checks of slots and fingerprints must.
 #[tokio::test(start_paused = true)]
 async fn a_packed_shard_with_wrong_rows_does_not_stay_in_use_semantics_19_22() {
-    for flaw in [Flaw::Value, Flaw::Slots, Flaw::Bits] {
+    for flaw in [Flaw::Value, Flaw::Slots, Flaw::Swap, Flaw::Bits] {
         let mut site = Site::of_form(Compression::default(), Deltas::Rows, 3, true).await;
         site.fixture.folder = folder_on_disk();
         let flawed = spoil_newest_snapshot(&site.fixture.dataset(), flaw).await.unwrap();

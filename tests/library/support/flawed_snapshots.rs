@@ -18,6 +18,8 @@ pub(crate) enum Flaw {
     Value,
     /// A used and an unused slot have swapped their marks.
     Slots,
+    /// Two rows have swapped their slots. The fingerprint is still right.
+    Swap,
     /// The first pointer of each row cannot be unpacked.
     Bits,
 }
@@ -73,6 +75,21 @@ impl Flaw {
                 let populated = framed.len() - packed.populated().len();
                 for slot in [last_slot(true)?, last_slot(false)?] {
                     framed[populated + slot as usize / 64] ^= 1 << (slot % 64);
+                }
+            }
+            Self::Swap => {
+                let bits = (framed[3] >> 32) as usize;
+                let words = (packed.len() as usize * bits).div_ceil(64) + 1;
+                let offsets = 64 * (framed.len() - packed.populated().len() - words);
+                // The offsets of the first 32 slots count from the same byte.
+                let mut used = (0..packed.len().min(32)).filter(|slot| packed.is_populated(*slot));
+                let starts = [used.next()?, used.next()?].map(|slot| offsets + slot as usize * bits);
+                for bit in 0..bits {
+                    let places = starts.map(|start| ((start + bit) / 64, (start + bit) % 64));
+                    let [first, second] = places.map(|(word, shift)| framed[word] >> shift & 1);
+                    for (word, shift) in places {
+                        framed[word] ^= (first ^ second) << shift;
+                    }
                 }
             }
             Self::Bits => {

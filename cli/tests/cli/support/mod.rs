@@ -12,6 +12,9 @@ use tempfile::TempDir;
 pub(crate) mod airports;
 #[cfg(all(target_os = "linux", feature = "s3", feature = "gcs", feature = "azure", feature = "services"))]
 pub(crate) mod cloud;
+#[allow(dead_code, reason = "the tests of the library use the rest")]
+#[path = "../../../../tests/library/support/flawed_snapshots.rs"]
+pub(crate) mod flawed_snapshots;
 pub(crate) mod nobody;
 pub(crate) mod service;
 #[cfg(target_os = "linux")]

@@ -60,6 +60,12 @@ impl Code {
         Some(Self(bins))
     }
 
+    /// Returns the position after the word at bit `at` of `bytes`.
+    #[inline(always)]
+    pub(super) fn skip(&self, bytes: &[u8], at: usize) -> Result<usize, Damage> {
+        Ok(at + usize::from(self.0[peek(bytes, at)? as usize % BINS].bits))
+    }
+
     /// Reads the word at bit `at` of `bytes`, and advances `at`.
     #[inline(always)]
     pub(super) fn read(&self, bytes: &[u8], at: &mut usize, tables: &[u64]) -> Result<u64, Damage> {

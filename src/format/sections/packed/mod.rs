@@ -15,6 +15,7 @@ mod row;
 mod row_packer;
 mod sharing;
 mod similar;
+mod texts;
 mod tokens;
 mod unpack;
 mod value;
@@ -23,6 +24,7 @@ mod writer;
 pub use plain::PlainSection;
 pub use reader::PackedRows;
 pub use row::{UnpackedRow, Wanted};
+pub(crate) use texts::TextReader;
 pub use writer::{estimate, pack, pack_to_words};
 
 use super::message::{SectionError, inconsistent};

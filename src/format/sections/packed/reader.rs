@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::bits::{low, peek};
 use super::fields::{self, Field};
+use super::texts::TextReader;
 use super::unpack::Unpacker;
 use super::{BLOCK_SLOTS, Damage, FORMAT, HEAD_WORDS, ROOT, UnpackedRow, Wanted};
 use crate::format::sections::message::{SectionError, inconsistent};
@@ -164,8 +165,27 @@ impl PackedRows {
         .map(drop)
     }
 
+    /// Returns a reader of the texts at one pointer, or `None` if the rows lack that pointer.
+    pub(crate) fn text_reader(&self, pointer: usize) -> Option<TextReader<'_>> {
+        let record = self.fields.first()?;
+        let pointers = self.fields.get(record.children.clone())?.get(..self.width.pointer_words as usize)?;
+        let (field, tables) = (pointers.get(pointer)?, self.area(&self.tables));
+        Some(TextReader {
+            section: self,
+            blocks: self.area(&self.blocks),
+            offsets: self.area(&self.offsets),
+            offset_bits: self.offset_bits,
+            bytes: self.area(&self.rows),
+            tables,
+            lanes: &record.lanes[..record.lanes.partition_point(|lane| lane.word < self.width.data_words)],
+            earlier: &pointers[..pointer],
+            field,
+            tokens: tables.get(field.tokens.clone())?,
+        })
+    }
+
     #[inline(always)]
-    fn unpacker<'a>(&'a self, out: &'a mut Vec<u64>) -> Unpacker<'a> {
+    pub(super) fn unpacker<'a>(&'a self, out: &'a mut Vec<u64>) -> Unpacker<'a> {
         Unpacker::new(&self.fields, self.area(&self.tables), self.area(&self.rows), out)
     }
 

@@ -94,6 +94,11 @@ impl<'a> Unpacker<'a> {
         Ok(self.end)
     }
 
+    /// Returns the position after the pointers of a row that have these `fields`, and begin at `bit`.
+    pub(super) fn skip(mut self, fields: &[Field], bit: usize) -> Result<usize, Damage> {
+        fields.iter().try_fold(bit, |bit, field| self.pointer::<false>(field, bit, 0, 1))
+    }
+
     #[inline(always)]
     fn children(&self, field: &Field, pointers: usize) -> Result<&'a [Field], Damage> {
         self.fields.get(field.children.clone()).and_then(|all| all.get(..pointers)).ok_or(Damage)
@@ -269,7 +274,7 @@ fn grow(out: &mut Vec<u64>, words: usize) {
 
 /// Returns the pointer without its distance, and the number of words of the subtree.
 #[inline(always)]
-fn split_lead(lead: u64) -> (u64, usize) {
+pub(super) fn split_lead(lead: u64) -> (u64, usize) {
     (lead & !0xFFFF_FFFC, (lead as u32 >> 2) as usize)
 }
 

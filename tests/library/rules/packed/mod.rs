@@ -2,9 +2,11 @@
 
 mod files;
 mod in_memory;
+mod late_keys;
 mod memory;
 mod restarts;
 mod snapshots;
+mod texts;
 mod without_plain_rows;
 mod writers;
 

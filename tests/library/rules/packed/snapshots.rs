@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use hollowcast::consumer::{ConsumerBuilder, Memory, Packing};
+use hollowcast::consumer::{ConsumerBuilder, Memory, Packing, RefreshRoute};
 use hollowcast::fleet::Fleet;
 use hollowcast::producer::distributed::Driver;
-use hollowcast::producer::{CycleOptions, CycleOutcome};
+use hollowcast::producer::{CycleOptions, CycleOutcome, Deltas};
 use hollowcast::state::{IndexDefinition, RowBuffer};
 use hollowcast::{Consumer, ErrorKind, Version};
 use object_store::ObjectStoreExt;
@@ -266,6 +266,23 @@ mod busy {
         assert_eq!(site.sections().len(), files);
     }
 
+    /// The second delta updates rows of the base and of the first delta.
+    #[tokio::test]
+    async fn many_patches_of_packed_rows_lead_to_the_same_records() {
+        let mut site = Site::with(3000, |builder| builder.deltas(Deltas::Fields)).await;
+        let events = Arc::new(Events::default());
+        let consumer =
+            packed(site.front_end().listener(Arc::clone(&events) as _).start().await.unwrap()).await;
+        for (turn, step) in [(1, 30), (2, 2)] {
+            site.change(turn, (0..2900).step_by(step), false).await;
+            consumer.refresh().await.unwrap();
+            assert_eq!(cities(&consumer.read()), site.cities);
+            let refresh = events.refreshes().pop().unwrap();
+            assert!(refresh.refused.is_empty(), "{:?}", refresh.refused);
+            assert_eq!(refresh.route, Some(RefreshRoute::Delta));
+        }
+    }
+
     #[tokio::test]
     async fn a_restart_needs_only_one_form_of_the_rows() {
         for keeps_packed in [true, false] {
@@ -289,16 +306,14 @@ mod busy {
 
     #[tokio::test]
     async fn a_flawed_snapshot_is_refused_before_the_first_state_by_all_who_wait_semantics_22() {
-        for flaw in [Flaw::Value, Flaw::Slots, Flaw::Bits] {
+        for flaw in [Flaw::Value, Flaw::Slots, Flaw::Swap, Flaw::Bits] {
             let site = flawed(flaw).await;
             assert_eq!(site.fixture.verify().await.unwrap_err().kind(), ErrorKind::Corrupt, "{flaw:?}");
-            let front_end = (flaw == Flaw::Slots).then(|| site.front_end());
-            for builder in front_end.into_iter().chain([site.fixture.quiet_consumer()]) {
-                let events = Arc::new(Events::default());
-                let consumer = builder.listener(Arc::clone(&events) as _).start().await.unwrap();
-                assert_eq!(cities(&consumer.read()), site.cities, "{flaw:?}");
-                assert_eq!(events.refreshes()[0].refused.len(), 1, "{flaw:?}");
-            }
+            let events = Arc::new(Events::default());
+            let consumer =
+                site.fixture.quiet_consumer().listener(Arc::clone(&events) as _).start().await.unwrap();
+            assert_eq!(cities(&consumer.read()), site.cities, "{flaw:?}");
+            assert_eq!(events.refreshes()[0].refused.len(), 1, "{flaw:?}");
             let site = flawed(flaw).await;
             assert_eq!(cities(&site.builder().start().await.unwrap().read()), site.cities, "{flaw:?}");
         }
@@ -306,7 +321,7 @@ mod busy {
 
     #[tokio::test]
     async fn a_late_check_that_fails_leads_to_another_route_semantics_22() {
-        for flaw in [Flaw::Value, Flaw::Bits] {
+        for flaw in [Flaw::Value, Flaw::Slots, Flaw::Swap, Flaw::Bits] {
             let (site, events) = (flawed(flaw).await, Arc::new(Events::default()));
             let consumer = site.front_end().listener(Arc::clone(&events) as _).start().await.unwrap();
             let first = consumer.state();
