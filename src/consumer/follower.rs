@@ -29,7 +29,7 @@ use crate::announce::Announcement;
 use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::{Identity, Membership};
 use crate::format::ManifestReference;
-use crate::identifiers::Version;
+use crate::identifiers::{Sequence, Version};
 use crate::listeners::Listeners;
 use crate::loader::{Chain, Cutoff, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
@@ -193,6 +193,11 @@ impl Follower {
     /// The newest log entry that was read. It changes before the consumer moves.
     pub(super) fn entry(&self) -> &Arc<ArcSwapOption<LogEntry>> {
         &self.entry
+    }
+
+    /// The number of the newest entry that the consumer has seen, also before a restart.
+    pub(super) fn seen(&self) -> Sequence {
+        self.position.seen()
     }
 
     /// When the log last confirmed the current version as the target.
@@ -476,7 +481,18 @@ impl Follower {
         if self.is_web() && self.tail.known().is_none() {
             return self.loader.dataset().no_mirror();
         }
-        ConsumerError::NoVersion { dataset: self.loader.dataset().to_string() }.into()
+        let dataset = self.loader.dataset();
+        let error = Error::from(ConsumerError::NoVersion { dataset: dataset.to_string() });
+        let Some(loaded) = self.loaded.as_ref().filter(|_| self.has_state()) else { return error };
+        let facts = format!(
+            "{dataset} is missing or empty, so this host keeps serving version {}",
+            loaded.state.version()
+        );
+        let advice = match self.is_local() {
+            true => "check that its folder is mounted, and was not moved or deleted",
+            false => "check that it was not moved or deleted",
+        };
+        error.with_message(format!("{facts}; {advice}").into())
     }
 
     fn now(&self) -> Duration {

@@ -4,7 +4,9 @@
 //! the next run must not find undone, but never for a store that is down:
 //!
 //! 1. It reads the log, for a second at most.
-//! 2. If the log names another version, it waits for that version while the download makes progress.
+//! 2. If the log names another version, it waits for that version while the download makes progress. It does the same
+//!    if the second has only sufficed for a listing that shows another entry, because a slow store would otherwise
+//!    keep short jobs at their version forever.
 //! 3. It runs the compaction that is due, because the steps of the recorded state would otherwise grow with each run.
 //!
 //! When a limit ends, the start returns with the state that it has, and the work continues in the background.
@@ -18,6 +20,7 @@ use futures::future::{self, BoxFuture};
 use super::Shared;
 use super::following::then_yield;
 use crate::format::ManifestReference;
+use crate::identifiers::Sequence;
 use crate::loader::DueTables;
 
 /// The longest time for which a restart downloads and compacts.
@@ -42,7 +45,10 @@ impl Shared {
         let clock = &self.environment.clock;
         let (download_ends, compaction_ends) =
             (clock.sleep(limits.download.unwrap_or_default()), clock.sleep(LONGEST_RESTART));
-        let recorded = self.follower.lock().await.loaded().expect("there is a recorded state").reference;
+        let (recorded, seen) = {
+            let follower = self.follower.lock().await;
+            (follower.loaded().expect("there is a recorded state").reference, follower.seen())
+        };
         let mut refresh = Arc::clone(self).first_refresh().boxed();
         let mut is_refreshed = tokio::select! {
             biased;
@@ -51,7 +57,7 @@ impl Shared {
         };
         if is_refreshed.is_none() {
             let mut problem = Some("takes long");
-            if limits.download.is_some_and(|limit| limit > limits.log) && self.is_behind(&recorded) {
+            if limits.download.is_some_and(|limit| limit > limits.log) && self.is_behind(&recorded, seen) {
                 tokio::select! {
                     biased;
                     has_moved = &mut refresh => {
@@ -87,10 +93,15 @@ impl Shared {
         self.try_refresh(None).await
     }
 
-    /// Tells whether the log was read, and names another version than the `recorded` one.
-    fn is_behind(&self, recorded: &ManifestReference) -> bool {
-        let target = self.entry.load().as_ref().and_then(|entry| self.identity.target(entry).manifest);
-        self.pinned.load().is_none() && target.is_some_and(|target| target != *recorded)
+    /// Tells whether the log names another version than the `recorded` one.
+    ///
+    /// Until its tail is read, it counts as doing so if a listing has shown another tail than the entry `seen`.
+    fn is_behind(&self, recorded: &ManifestReference, seen: Sequence) -> bool {
+        let has_moved = match self.entry.load().as_deref() {
+            Some(entry) => self.identity.target(entry).manifest.is_some_and(|target| target != *recorded),
+            None => self.compactor.loader.dataset().traffic.listed().is_some_and(|tail| tail != seen),
+        };
+        has_moved && self.pinned.load().is_none()
     }
 
     /// Waits until the download has stalled. Time without a request, as for checks and indexes, does not count.

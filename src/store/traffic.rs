@@ -8,6 +8,7 @@ use futures::{StreamExt, TryStreamExt};
 use object_store::{GetResult, GetResultPayload};
 
 use super::Dataset;
+use crate::identifiers::Sequence;
 
 /// Counts the requests of a dataset and of its clones.
 #[derive(Debug, Default)]
@@ -16,6 +17,8 @@ pub(crate) struct Traffic {
     open_requests: AtomicU64,
     /// The requests that have succeeded, and the pieces of bodies that have arrived.
     arrivals: AtomicU64,
+    /// The highest number in the last listing of the log; 0 before the first listing.
+    listed: AtomicU64,
 }
 
 /// Counts as an open request until it is dropped.
@@ -35,6 +38,15 @@ impl Traffic {
 
     pub(super) fn note_arrival(&self) {
         self.arrivals.fetch_add(1, Relaxed);
+    }
+
+    pub(crate) fn note_listed(&self, tail: Sequence) {
+        self.listed.store(tail.0, Relaxed);
+    }
+
+    /// Returns the tail that the last listing of the log has shown. Its entry may not have been read yet.
+    pub(crate) fn listed(&self) -> Option<Sequence> {
+        Some(self.listed.load(Relaxed)).filter(|number| *number > 0).map(Sequence)
     }
 
     /// Returns `found` with a body whose pieces count as they arrive.

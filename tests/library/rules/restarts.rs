@@ -81,6 +81,52 @@ async fn the_settings_of_the_program_limit_a_restart_semantics_24() {
     }
 }
 
+/// The listing and the read of the new entry used to share one second, so each run of a short job gave up.
+#[tokio::test(start_paused = true)]
+async fn a_restart_gets_the_current_version_from_a_slow_store_semantics_24() {
+    // The last store cannot be told from one that is down.
+    for (milliseconds, expected) in [(600, 2), (950, 2), (1500, 1)] {
+        let fixture = Fixture::new();
+        let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
+        drop(job(&fixture).start().await.unwrap());
+        grow(&mut producer, 1).await;
+        let slow = Answer::Delay(Duration::from_millis(milliseconds));
+        fixture.store.script(move |request| if request.starts_with("SHOW") { Answer::Normal } else { slow });
+        assert_eq!(job(&fixture).start().await.unwrap().read().version().0, expected, "{milliseconds} ms");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_listing_of_another_entry_extends_a_restart_semantics_24() {
+    for (versions, part, answer, expected) in [
+        (1, "", Answer::Hang, 1),
+        (1, "", Answer::Fail, 1),
+        (1, "LIST", Answer::Hang, 1),
+        (0, "GET", Answer::Hang, 1),
+        (1, "GET", Answer::Hang, 4),
+    ] {
+        let fixture = Fixture::new();
+        let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
+        drop(job(&fixture).start().await.unwrap());
+        grow(&mut producer, versions).await;
+        fixture.store.answer(part, answer);
+        let begun = Instant::now();
+        let version = job(&fixture).start().await.unwrap().read().version().0;
+        assert_eq!((version, begun.elapsed().as_secs()), (1, expected), "{versions}, {part:?}, {answer:?}");
+    }
+}
+
+/// The error used to advise publishing a first version.
+#[tokio::test(start_paused = true)]
+async fn a_restart_says_that_its_dataset_has_vanished_semantics_24() {
+    let fixture = Fixture::new();
+    drop(fixture.producer_with(&[(1, "Oslo")]).await);
+    drop(job(&fixture).start().await.unwrap());
+    fixture.remove().await;
+    let error = job(&fixture).start().await.unwrap().status().error.unwrap();
+    assert!(error.contains("is missing or empty, so this host keeps serving version 1"), "{error}");
+}
+
 mod busy {
     use super::*;
 
