@@ -230,6 +230,8 @@ pub mod unfilled;
 pub mod warnings;
 #[doc(hidden)]
 pub mod wire;
+#[doc(hidden)]
+pub mod workers;
 
 mod digest;
 mod fields_by_type;
@@ -241,7 +243,6 @@ mod part;
 mod small_message;
 #[cfg(test)]
 mod waiting;
-mod workers;
 
 pub mod dynamic {
     //! Reads and writes records whose schema is known only at run time.

@@ -5,61 +5,28 @@
 
 mod budget;
 mod of_process;
+mod pool;
 mod registry;
 mod spares;
+mod starting;
 
 use std::cell::Cell;
-use std::sync::Arc;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
-use arc_swap::ArcSwapOption;
 use rayon::{ThreadPool, ThreadPoolBuilder};
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
 
+use crate::error::Result;
 pub(crate) use budget::{map_few_at_once, threads_for};
 pub(crate) use of_process::OfProcess;
+use pool::{BACKGROUND, POOL};
+pub use pool::{count, use_all_cores};
 pub(crate) use registry::Registry;
 pub(crate) use spares::Spares;
-
-/// Threads that start at their first use in each process. The child of a fork, such as a worker of a Python server, has none of its parent's.
-struct Pool {
-    start: fn() -> ThreadPool,
-    /// With the id of their process. A lock might be held during a fork.
-    started: ArcSwapOption<(u32, Arc<ThreadPool>)>,
-}
-
-impl Pool {
-    const fn new(start: fn() -> ThreadPool) -> Self {
-        Self { start, started: ArcSwapOption::const_empty() }
-    }
-
-    fn threads(&self) -> Arc<ThreadPool> {
-        let (process, started) = (std::process::id(), self.started.load_full());
-        if let Some((_, threads)) = started.as_deref().filter(|(owner, _)| *owner == process) {
-            return Arc::clone(threads);
-        }
-        self.started.compare_and_swap(&started, Some(Arc::new((process, Arc::new((self.start)())))));
-        // Dropping the pool of the parent would take the locks of its threads.
-        std::mem::forget(started);
-        self.threads()
-    }
-}
-
-static POOL: Pool = Pool::new(|| {
-    let builder = ThreadPoolBuilder::new().thread_name(|number| format!("hollowcast-{number}"));
-    builder.build().expect("a process can start a thread for each processor")
-});
-
-/// A thread for work that is not urgent, which would delay urgent work in the pool.
-static BACKGROUND: Pool = Pool::new(|| {
-    let builder = ThreadPoolBuilder::new().num_threads(1).thread_name(|_| "hollowcast-background".to_owned());
-    let builder = builder.start_handler(|_| {
-        IS_IN_BACKGROUND.set(true);
-        // On a busy host, refreshes and the program itself come first. Only Linux has a priority for each thread.
-        #[cfg(target_os = "linux")]
-        let _ = rustix::process::nice(10);
-    });
-    builder.build().expect("a process can start one more thread")
-});
+pub use starting::{IO_THREADS, build_pool, build_runtime, no_threads};
 
 /// The longest pause between two pieces of background work. Refreshes that the work has delayed catch up meanwhile.
 const LONGEST_REST: Duration = Duration::from_secs(1);
@@ -78,25 +45,47 @@ tokio::task_local! {
     static OWN: Arc<ThreadPool>;
 }
 
+/// Starts the pool of the process unless it is running, so that no later work can fail for lack of threads.
+///
+/// # Errors
+/// `Internal` if the threads cannot be started.
+pub fn start() -> Result<()> {
+    if is_simulated() { Ok(()) } else { POOL.threads().map(drop) }
+}
+
+/// Returns the pool of the process, and starts it if necessary.
+///
+/// # Errors
+/// As [`start`].
+pub fn shared_pool() -> Result<Arc<ThreadPool>> {
+    POOL.threads()
+}
+
+/// Returns the pool for work that cannot return an error. Consumers and producers have called [`start`].
+fn started_pool() -> Arc<ThreadPool> {
+    POOL.threads().unwrap_or_else(|error| panic!("{error}"))
+}
+
 /// Threads for work that may use only some cores of the machine.
 pub(crate) struct OwnThreads(Option<Arc<ThreadPool>>);
 
 impl OwnThreads {
-    /// Starts `count` threads. Without a count, work goes to the usual pool.
-    pub(crate) fn start(count: Option<usize>) -> Self {
-        Self(count.map(|count| {
-            let builder = ThreadPoolBuilder::new().num_threads(count.max(1));
-            let builder = builder.thread_name(|number| format!("hollowcast-task-{number}"));
-            Arc::new(builder.build().expect("a process can start some more threads"))
-        }))
+    /// Starts `count` threads. Without a count, work goes to the usual pool, on all cores.
+    pub(crate) fn start(count: Option<usize>) -> Result<Self> {
+        let Some(count) = count else {
+            use_all_cores();
+            return start().map(|()| Self(None));
+        };
+        let builder = ThreadPoolBuilder::new().thread_name(|number| format!("hollowcast-task-{number}"));
+        Ok(Self(Some(Arc::new(build_pool(builder, count.max(1))?))))
     }
 
     /// Starts threads for long work on `bytes` of data, which would keep the pool from other work.
     ///
     /// Their number follows the data, because the allocator keeps the buffers of each thread that has worked.
-    pub(crate) fn beside_pool(bytes: u64) -> Self {
+    pub(crate) fn beside_pool(bytes: u64) -> Result<Self> {
         let wanted = usize::try_from(bytes.div_ceil(BYTES_PER_THREAD)).unwrap_or(usize::MAX);
-        Self::start((!is_simulated()).then(|| wanted.min(POOL.threads().current_num_threads())))
+        Self::start((!is_simulated()).then(|| wanted.min(count())))
     }
 
     /// Awaits `future`, whose calls of [`run`] use these threads.
@@ -131,7 +120,7 @@ pub(crate) fn is_in_background() -> bool {
 ///
 /// If the future is dropped, the work still runs to its end.
 pub(crate) async fn run<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    run_on(Some(&POOL), work).await
+    run_on(Some(started_pool), work).await
 }
 
 /// As [`run`], for work on a few small files, without parallel iterators. It neither wakes the pool nor waits for it.
@@ -153,11 +142,17 @@ pub(crate) async fn run_in_background<T: Send + 'static>(work: impl FnOnce() -> 
         }
         done
     };
-    run_on(Some(&BACKGROUND), work_and_rest).await
+    let background = || {
+        BACKGROUND.threads().unwrap_or_else(|error| {
+            tracing::warn!(%error, "background work runs in the worker pool, where it can delay refreshes");
+            started_pool()
+        })
+    };
+    run_on(Some(background), work_and_rest).await
 }
 
 async fn run_on<T: Send + 'static>(
-    pool: Option<&'static Pool>,
+    pool: Option<fn() -> Arc<ThreadPool>>,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> T {
     if WORKS_IN_PLACE.get() {
@@ -166,27 +161,49 @@ async fn run_on<T: Send + 'static>(
         tokio::task::yield_now().await;
         return done;
     }
-    let own = OWN.try_with(Arc::clone).ok();
-    // A blocking thread of the runtime waits for the pool, so that a paused clock does not advance during the work.
-    let blocking = tokio::task::spawn_blocking(move || match pool {
-        Some(pool) => own.unwrap_or_else(|| pool.threads()).install(work),
-        None => work(),
-    });
-    match blocking.await {
-        Ok(done) => done,
-        Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-        // The runtime is shutting down and drops this future as well.
-        Err(_) => std::future::pending().await,
-    }
+    let done = match pool {
+        Some(pool) => {
+            let pool = OWN.try_with(Arc::clone).unwrap_or_else(|_| pool());
+            let ((sender, done), busy) = (oneshot::channel(), keep_runtime_busy());
+            pool.spawn(move || {
+                drop(sender.send(catch_unwind(AssertUnwindSafe(work))));
+                drop(busy);
+            });
+            done.await.expect("a pool finishes its jobs")
+        }
+        None => match tokio::task::spawn_blocking(work).await {
+            Ok(done) => Ok(done),
+            Err(error) if error.is_panic() => Err(error.into_panic()),
+            // The runtime is shutting down and drops this future as well.
+            Err(_) => std::future::pending().await,
+        },
+    };
+    done.unwrap_or_else(|panic| resume_unwind(panic))
+}
+
+/// Blocks a thread of the runtime until the result is dropped. All jobs of a runtime share that thread.
+///
+/// A paused clock therefore does not advance while a pool works, and a runtime that shuts down waits for the work.
+fn keep_runtime_busy() -> Arc<mpsc::SyncSender<()>> {
+    static BUSY: Registry<mpsc::SyncSender<()>> = Registry::new();
+    let runtime = Handle::current().id().to_string();
+    BUSY.get(&runtime).unwrap_or_else(|| {
+        let (busy, end) = mpsc::sync_channel(0);
+        drop(tokio::task::spawn_blocking(move || end.recv()));
+        BUSY.share(&runtime, busy)
+    })
 }
 
 /// Runs `work` in the pool and blocks the current thread. Async code uses [`run`].
 pub(crate) fn work<T: Send>(work: impl FnOnce() -> T + Send) -> T {
-    if WORKS_IN_PLACE.get() { work() } else { POOL.threads().install(work) }
+    if WORKS_IN_PLACE.get() { work() } else { started_pool().install(work) }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use futures::FutureExt;
     use rayon::prelude::*;
 
     use super::*;
@@ -200,7 +217,7 @@ mod tests {
         });
         let names = names.await;
         assert!(names.iter().all(|name| name.starts_with("hollowcast-")), "{names:?}");
-        assert!(names.len() <= POOL.threads().current_num_threads());
+        assert!(names.len() <= started_pool().current_num_threads());
     }
 
     #[tokio::test]
@@ -240,10 +257,32 @@ mod tests {
 
     #[tokio::test]
     async fn the_threads_beside_the_pool_follow_the_data() {
+        // Another test may start a producer at any time.
+        use_all_cores();
         for (bytes, expected) in [(0, 1), (130_000, 1), (1 << 40, run(rayon::current_num_threads).await)] {
-            let threads = OwnThreads::beside_pool(bytes);
+            let threads = OwnThreads::beside_pool(bytes).unwrap();
             assert_eq!(threads.scope(run(rayon::current_num_threads)).await, expected);
         }
+    }
+
+    /// Each waiting job used to block a thread of the runtime.
+    #[test]
+    fn waiting_jobs_share_one_thread_of_the_runtime() {
+        let started = Arc::new(AtomicUsize::new(0));
+        let (counter, mut builder) = (Arc::clone(&started), tokio::runtime::Builder::new_current_thread());
+        builder.on_thread_start(move || _ = counter.fetch_add(1, Ordering::Relaxed));
+        let (own, gate) = (OwnThreads::start(Some(1)).unwrap(), Arc::new(std::sync::Barrier::new(2)));
+        let jobs = (0..50).map(|number| {
+            let gate = Arc::clone(&gate);
+            run(move || _ = (number == 0).then(|| gate.wait()))
+        });
+        builder.build().unwrap().block_on(own.scope(async {
+            let mut jobs: Vec<_> = jobs.map(Box::pin).collect();
+            jobs.iter_mut().for_each(|job| assert!(job.now_or_never().is_none()));
+            gate.wait();
+            futures::future::join_all(jobs).await;
+        }));
+        assert_eq!(started.load(Ordering::Relaxed), 1);
     }
 
     #[tokio::test]

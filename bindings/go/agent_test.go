@@ -245,6 +245,25 @@ func (e expiring) Err() error {
 	return context.DeadlineExceeded
 }
 
+func TestRefreshesThatTimeOutLeaveOneRequestRunning(t *testing.T) {
+	p := newPuppet(t)
+	for range 10 {
+		brief, cancel := context.WithTimeout(t.Context(), 5*time.Millisecond)
+		equal(t, p.consumer.Refresh(brief), context.DeadlineExceeded)
+		cancel()
+	}
+	p.say("", "refresh")
+	p.say("done\n", "")
+	// The next request is the pin, so no other refresh was waiting.
+	pinned := make(chan error)
+	go func() { pinned <- p.consumer.Pin(t.Context(), 1) }()
+	for p.input.Scan() && !strings.HasPrefix(p.input.Text(), "pin ") {
+		equal(t, p.input.Text() == "refresh", false)
+	}
+	p.say("done\n", "")
+	equal(t, <-pinned, nil)
+}
+
 func TestReplacedFilesAreMappedAgainAndReleasedOnDemand(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	puppets := []*puppet{newPuppet(t), newPuppet(t), newPuppet(t)}

@@ -131,6 +131,8 @@ func (c *Consumer) Status() Status {
 }
 
 // Refresh looks for a new version now, and returns when the consumer has it. After an error, the state stays in use.
+//
+// If ctx ends first, Refresh returns its error, and the refresh continues in the background.
 func (c *Consumer) Refresh(ctx context.Context) error {
 	return c.request(ctx, "refresh\n", func(error) {})
 }

@@ -222,8 +222,13 @@ export class Consumer extends EventEmitter<ConsumerEvents> {
   /** Prepares a field as {@link Table.field} does, but the result always reads the current version. */
   field<R, K, F extends keyof R & string>(type: Shape<R, K>, name: F): Field<R[F], K>;
   field<V = Fields[string]>(type: string, name: string): Field<V>;
-  /** Looks for a new version now. After an error, the state stays in use. */
-  refresh(): Promise<State>;
+  /**
+   * Looks for a new version now. After an error, the state stays in use.
+   *
+   * When the timeout expires, it rejects with an error that has the name `"TimeoutError"` and the code `"UNAVAILABLE"`.
+   * The refresh then continues in the background, as it does after an abort.
+   */
+  refresh(options?: RefreshOptions): Promise<State>;
   /** Moves this consumer to a version, and keeps it there until {@link unpin}. */
   pin(version: number): Promise<State>;
   /** Ends the pin and refreshes. */
@@ -245,6 +250,12 @@ export class Consumer extends EventEmitter<ConsumerEvents> {
   /** Leaves the fleet and stops following. States, tables and iterators stay valid. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+}
+
+export interface RefreshOptions {
+  /** In milliseconds. Default: no limit. */
+  timeout?: number;
+  signal?: AbortSignal;
 }
 
 export interface WaitOptions {

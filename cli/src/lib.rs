@@ -14,6 +14,7 @@ mod orphans;
 mod released;
 pub mod schema_file;
 pub mod session;
+mod threads;
 mod wording;
 
 use std::env;
@@ -32,9 +33,9 @@ use tokio::runtime::Runtime;
 use cmd::Lifetime;
 use command_line::{CommandLine, GROUPS};
 pub use hollowcast_runtime::{exit, interrupt, log, output, progress};
-use output::message;
 use signing::SigningFlags;
 use state_directory::StateFlags;
+use threads::Workload;
 
 /// Parses the command line and runs the command.
 #[must_use]
@@ -68,8 +69,9 @@ pub fn run_as_version(version: &'static str) -> ExitCode {
     if lifetime != Lifetime::UntilDone {
         log::make_non_blocking();
     }
+    let workload = Workload::of(&command);
     let command = bus::flushed_after(Box::pin(command.run(common)));
-    let status = complete(|runtime| match lifetime {
+    let status = complete(workload, |runtime| match lifetime {
         Lifetime::UntilDone | Lifetime::UntilInterrupted => {
             runtime.block_on(interrupt::unless_interrupted(lifetime == Lifetime::UntilInterrupted, command))
         }
@@ -89,13 +91,10 @@ fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> T {
 }
 
 /// Runs a command on a new runtime, and returns its exit status.
-fn complete(command: impl FnOnce(&Runtime) -> anyhow::Result<u8>) -> ExitCode {
-    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
+fn complete(workload: Workload, command: impl FnOnce(&Runtime) -> anyhow::Result<u8>) -> ExitCode {
+    let runtime = match workload.start() {
         Ok(runtime) => runtime,
-        Err(error) => {
-            message(format_args!("error: cannot start threads: {error}"));
-            return ExitCode::from(exit::OTHER);
-        }
+        Err(error) => return end_with(&error.into()),
     };
     let (result, runtime) = exit::on_panic(runtime, command);
     progress::clear();

@@ -66,6 +66,7 @@ pub struct ConsumerBuilder {
     identity: Identity,
     report_interval: Duration,
     tests: Vec<Test>,
+    tests_only_wait: bool,
     field_watch: Arc<FieldWatch>,
     keys: KnownKeys,
     remote: Option<Arc<dyn Remote>>,
@@ -121,6 +122,7 @@ impl ConsumerBuilder {
             },
             report_interval: REPORT_INTERVAL,
             tests: Vec::new(),
+            tests_only_wait: false,
             field_watch: Arc::default(),
             keys: KnownKeys::default(),
             remote: None,
@@ -299,6 +301,15 @@ impl ConsumerBuilder {
         test: impl Fn(Option<&State>, &State) -> Result<(), Objection> + Send + Sync + 'static,
     ) -> Self {
         self.tests.push(Arc::new(test));
+        self
+    }
+
+    /// Says that the tests only wait for another thread. They then run outside of the worker pool, where they would
+    /// hold up the searches of the program.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn tests_only_wait(mut self) -> Self {
+        self.tests_only_wait = true;
         self
     }
 

@@ -76,6 +76,7 @@ pub(super) struct Follower {
     field_watch: Arc<FieldWatch>,
     keys: KnownKeys,
     tests: Vec<Test>,
+    tests_only_wait: bool,
     remote: Option<Arc<dyn Remote>>,
     /// The versions that this program cannot use, the latest first.
     refusals: Vec<(ManifestReference, ConsumerError)>,
@@ -87,6 +88,7 @@ pub(super) struct FollowerOptions {
     pub(super) identity: Identity,
     pub(super) membership: Option<Arc<Membership>>,
     pub(super) tests: Vec<Test>,
+    pub(super) tests_only_wait: bool,
     pub(super) remote: Option<Arc<dyn Remote>>,
     pub(super) indexer: Indexer,
     pub(super) packer: Arc<Packer>,
@@ -130,6 +132,7 @@ impl Follower {
             field_watch: options.field_watch,
             keys: options.keys,
             tests: options.tests,
+            tests_only_wait: options.tests_only_wait,
             remote: options.remote,
             refusals: Vec::new(),
             oversized: OversizedVersions::default(),

@@ -38,6 +38,7 @@ mod plain_switch;
 mod purge;
 mod reaper;
 mod remote;
+mod requested;
 mod restart;
 mod scheduler;
 mod source_position;
@@ -94,6 +95,7 @@ use crate::unfilled::{FieldWatch, FieldsByType, filled_fields};
 use follower::Follower;
 use handles::Handles;
 use reaper::Reaper;
+use requested::RequestedRefreshes;
 
 /// Keeps the current version of a dataset in memory. Clones are cheap, and share everything.
 ///
@@ -103,6 +105,7 @@ pub struct Consumer {
     shared: Arc<Shared>,
     /// Follow the log, run the scheduler, free retired states.
     tasks: Arc<[AbortOnDropHandle<()>; 3]>,
+    requested: Arc<RequestedRefreshes>,
     /// `None` for a consumer without a name.
     reporter: Option<Arc<Reporter>>,
     bus_status: SharedStatus,
@@ -409,10 +412,19 @@ impl Consumer {
     ///
     /// A background refresh may have reached the target already, and the result then has no route. A [`RefreshListener`] learns of every move.
     ///
+    /// To limit the wait, use `tokio::time::timeout`. Dropping the future cancels this refresh, and the state stays in
+    /// use. The next refresh or poll continues with the sections that are in the state directory by then.
+    ///
     /// # Errors
     /// The reason why the refresh failed. The current state stays in use (keeps semantics 17).
     pub async fn refresh(&self) -> Result<Refresh> {
         self.shared.refresh(None, false).await
+    }
+
+    /// As [`Consumer::refresh`], but the refresh continues in the background if the future is dropped.
+    #[doc(hidden)]
+    pub async fn refresh_without_cancelling(&self) -> Result<Refresh> {
+        self.requested.run(&self.shared).await
     }
 
     /// Waits until a running refresh has ended.

@@ -59,7 +59,7 @@ impl Producer {
         };
         let task = tokio::spawn(async move {
             // Compressing a section can take seconds, for which cycles must not wait.
-            let threads = workers::OwnThreads::beside_pool(loaded.state.disk_bytes());
+            let threads = workers::OwnThreads::beside_pool(loaded.state.disk_bytes())?;
             let build = async {
                 // If a file is damaged, the next cycle restores the newest version.
                 let (state, segments) = (Arc::clone(&loaded.state), builder.loader.segments().clone());

@@ -20,6 +20,7 @@ use crate::progress::Progress;
 use crate::schema::Schema;
 use crate::store::{Dataset, Writers};
 use crate::unfilled::FieldsByType;
+use crate::workers;
 
 /// The settings of a [`Producer`]. All of them have defaults.
 pub struct ProducerBuilder {
@@ -354,6 +355,8 @@ impl ProducerBuilder {
     pub fn stand_by(self) -> Result<Standby> {
         ensure_storable("the name of the writer", &self.writer)?;
         Part::new(0, self.settings.parts.unwrap_or(1))?;
+        workers::use_all_cores();
+        workers::start()?;
         let Self { dataset, mut settings, .. } = self;
         dataset.remove_stale_files();
         let options = self.state_directory.map_or_else(|| dataset.store().state_options(), Ok)?;

@@ -58,6 +58,7 @@ impl SnapshotBuilder {
     /// Creates a builder for the dataset of `loader`. The log names `writer` as the author of the snapshots.
     #[must_use]
     pub fn new(loader: VersionLoader, writer: impl Into<String>, compression: Compression) -> Self {
+        workers::use_all_cores();
         let directory = loader.segments().state_directory();
         let temporary_folder = directory.map(StateDirectory::temporary_folder);
         let blobs = BlobWriterOptions {

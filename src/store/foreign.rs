@@ -4,15 +4,16 @@
 
 use std::fs::File;
 use std::io::Write;
-use std::sync::{LazyLock, mpsc};
+use std::sync::{OnceLock, mpsc};
 
 use futures::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
 use object_store::{GetOptions, GetRange, ObjectMeta, ObjectStore};
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::Runtime;
 
 use super::{Dataset, Store, StoreError, body};
 use crate::error::{Error, ErrorKind, Result};
+use crate::workers;
 
 /// The number of files that are downloaded at a time.
 const DOWNLOADS: usize = 4;
@@ -20,9 +21,7 @@ const DOWNLOADS: usize = 4;
 /// The number of bytes that one request asks for.
 const PART_BYTES: u64 = 8 << 20;
 
-static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
-    Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a thread can be started")
-});
+static RUNTIME: OnceLock<Runtime> = OnceLock::new();
 
 /// The files of a bucket. It wraps a dataset for its retries.
 #[derive(Clone, Debug)]
@@ -137,6 +136,11 @@ async fn read_part(
 
 fn wait_for<T: Send + 'static>(requests: impl Future<Output = Result<T>> + Send + 'static) -> Result<T> {
     let (sender, receiver) = mpsc::sync_channel(1);
-    RUNTIME.spawn(async move { _ = sender.send(requests.await) });
+    if RUNTIME.get().is_none()
+        && let Err(second) = RUNTIME.set(workers::build_runtime(1)?)
+    {
+        second.shutdown_background();
+    }
+    RUNTIME.wait().spawn(async move { _ = sender.send(requests.await) });
     receiver.recv().expect("requests do not panic")
 }

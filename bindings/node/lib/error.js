@@ -16,6 +16,8 @@ HollowcastError.prototype.name = "HollowcastError";
 
 /** @param {Failure} failure */
 function errorOf({ code, message }) {
+  // `AbortSignal.timeout` and `fetch` use this name too.
+  if (code === "TIMEOUT") return Object.assign(new HollowcastError("UNAVAILABLE", message), { name: "TimeoutError" });
   return code === "TYPE" ? new TypeError(message) : new HollowcastError(code, message);
 }
 

@@ -92,6 +92,15 @@ function isReverse(options) {
   return options?.reverse === true;
 }
 
+/** @param {import("../index.js").RefreshOptions} options */
+function refreshRequest(options) {
+  if (typeof options !== "object" || options === null || options instanceof AbortSignal) {
+    throw new TypeError("the options must be an object such as { timeout: 1000 } or { signal }");
+  }
+  check(options, { timeout: MILLISECONDS, signal: RULES.signal });
+  return { do: "refresh", timeout: finite(options.timeout ?? Infinity) };
+}
+
 /** @param {number} version */
 function pinRequest(version) {
   check({ version: version ?? null }, RULES);
@@ -166,4 +175,4 @@ function settingsOf(url, options) {
   };
 }
 
-module.exports = { isReverse, pinRequest, positionRequest, settingsOf };
+module.exports = { isReverse, pinRequest, positionRequest, refreshRequest, settingsOf };

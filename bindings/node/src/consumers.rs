@@ -17,7 +17,7 @@ use crate::failure::{Failure, Result};
 use crate::mailbox::{Event, Outcome, Sender};
 use crate::node_api::{Arguments, Env, Value};
 use crate::options::{Options, milliseconds};
-use crate::threads::{RUNTIME, drop_in_background};
+use crate::threads::{drop_in_background, runtime};
 
 /// How long the exit of the process waits for the store, while consumers leave the fleet.
 const EXIT_PATIENCE: Duration = Duration::from_secs(1);
@@ -48,6 +48,11 @@ fn closed() -> Failure {
     Failure::new("CLOSED", "the consumer is closed")
 }
 
+fn timed_out(milliseconds: f64) -> Failure {
+    let consequence = "the consumer keeps its version while the refresh continues in the background";
+    Failure::new("TIMEOUT", format!("the refresh has not finished within {milliseconds} ms; {consequence}"))
+}
+
 /// The end of a worker thread is no death, unless the main thread has crashed.
 impl Drop for Consumers {
     fn drop(&mut self) {
@@ -63,8 +68,10 @@ impl Drop for Consumers {
 
 /// Leaves the fleet, and blocks until that is done or the patience has ended.
 fn leave(consumers: Vec<Arc<Consumer>>) {
-    if !consumers.is_empty() {
-        RUNTIME.block_on(async {
+    if !consumers.is_empty()
+        && let Ok(runtime) = runtime()
+    {
+        runtime.block_on(async {
             let leaving = consumers.into_iter().map(|consumer| async move { consumer.leave().await });
             let _ = tokio::time::timeout(EXIT_PATIENCE, leaving.collect::<JoinSet<_>>().join_all()).await;
         });
@@ -75,7 +82,7 @@ fn leave(consumers: Vec<Arc<Consumer>>) {
 #[serde(tag = "do", rename_all = "camelCase")]
 enum Request {
     Open(Box<Options>),
-    Refresh,
+    Refresh { timeout: f64 },
     Pin { version: u64 },
     Unpin,
     WaitForPosition { position: String, timeout: f64 },
@@ -87,7 +94,14 @@ impl Request {
         match (self, consumer) {
             (Self::Open(options), _) => return options.open(sender).await,
             (_, None) => return Err(closed()),
-            (Self::Refresh, Some(consumer)) => drop(Box::pin(consumer.refresh()).await?),
+            (Self::Refresh { timeout }, Some(consumer)) => {
+                let refreshed = tokio::time::timeout(
+                    milliseconds(timeout),
+                    Box::pin(consumer.refresh_without_cancelling()),
+                )
+                .await;
+                refreshed.map_err(|_| timed_out(timeout))??;
+            }
             (Self::Pin { version }, Some(consumer)) => drop(Box::pin(consumer.pin(Version(version))).await?),
             (Self::Unpin, Some(consumer)) => drop(Box::pin(consumer.unpin()).await?),
             (Self::WaitForPosition { position, timeout }, Some(consumer)) => {
@@ -111,9 +125,10 @@ pub(crate) fn request<'c>(
     let asked: Request =
         serde_json::from_str(&env.as_string(json).unwrap_or_default()).map_err(Failure::wrong_type)?;
     let (mut consumers, sender) = (addon.consumers.borrow_mut(), Sender::new(&addon.mailbox, handle));
-    let task = RUNTIME.spawn(asked.run(consumers.get(handle).ok().cloned(), sender.clone()));
+    let runtime = runtime()?;
+    let task = runtime.spawn(asked.run(consumers.get(handle).ok().cloned(), sender.clone()));
     consumers.requests.insert(request, task.abort_handle());
-    RUNTIME.spawn(async move {
+    runtime.spawn(async move {
         let result = task.await.unwrap_or_else(|error| Err(Failure::internal(error)));
         sender.post(Event::Done { request, result });
     });

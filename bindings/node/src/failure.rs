@@ -13,7 +13,7 @@ pub(crate) struct Failure(pub(crate) Box<Reason>);
 
 #[derive(Serialize)]
 pub(crate) struct Reason {
-    /// The `code` of a `HollowcastError`, or `TYPE` for a `TypeError`.
+    /// The `code` of a `HollowcastError`, `TIMEOUT` for one that is named `TimeoutError`, or `TYPE` for a `TypeError`.
     pub(crate) code: &'static str,
     pub(crate) message: String,
 }

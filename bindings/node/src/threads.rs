@@ -1,16 +1,24 @@
 //! The threads that all consumers of a process share, also those of worker threads.
 
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
-use tokio::runtime::{Builder, Runtime};
+use hollowcast::workers;
+use tokio::runtime::Runtime;
 use tokio::sync::RwLock;
 
+use crate::failure::Result;
+
 /// It is never dropped, so no exit waits for it. Its threads only wait for I/O; the library has others for computing.
-pub(crate) static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
-    let runtime =
-        Builder::new_multi_thread().worker_threads(2).thread_name("hollowcast-io").enable_all().build();
-    runtime.expect("a process can start two threads")
-});
+static RUNTIME: OnceLock<Runtime> = OnceLock::new();
+
+/// Returns the runtime, and starts it if necessary.
+pub(crate) fn runtime() -> Result<&'static Runtime> {
+    if let Some(runtime) = RUNTIME.get() {
+        return Ok(runtime);
+    }
+    let started = workers::build_runtime(workers::IO_THREADS)?;
+    Ok(RUNTIME.get_or_init(|| started))
+}
 
 /// Each drop in the background has a share of it.
 static DROPPING: RwLock<()> = RwLock::const_new(());
@@ -23,5 +31,7 @@ pub(crate) async fn dropped() {
 /// Drops something that may unmap gigabytes or write a file.
 pub(crate) fn drop_in_background<T: Send + 'static>(garbage: T) {
     let share = DROPPING.try_read();
-    RUNTIME.spawn_blocking(move || drop((garbage, share)));
+    if let Some(runtime) = RUNTIME.get() {
+        runtime.spawn_blocking(move || drop((garbage, share)));
+    }
 }

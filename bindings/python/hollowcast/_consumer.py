@@ -8,14 +8,14 @@ import warnings
 import weakref
 from collections.abc import Iterable, Mapping
 from datetime import datetime
-from numbers import Integral
+from numbers import Integral, Real
 from typing import TYPE_CHECKING, Any, Literal
 
 from . import _ending, _forks, _native, _process, _servers, _threads
 from ._acceptance import Accept, Acceptance, Require
 from ._arguments import Names, Path, StateOptions, location, names
 from ._changes import Changes
-from ._errors import InvalidError
+from ._errors import InvalidError, RefreshTimeoutError
 from ._index import IndexDefinition, definition_of
 from ._state import State, Tables
 from ._status import Status
@@ -226,9 +226,28 @@ class Consumer(Tables):
         """Returns the current version, for several reads that must fit together."""
         return State(self._read())
 
-    def refresh(self) -> int:
-        """Checks for a new version now, and returns the current one. After an error, the old one stays."""
-        return _threads.run_cooperatively(self._consumer().refresh)
+    def refresh(self, *, timeout: float | None = None) -> int:
+        """Checks for a new version now, and returns the current one. After an error, the old one stays.
+
+        Args:
+            timeout: The longest wait in seconds. Default: no limit.
+
+        Raises:
+            TimeoutError: The time is over. The consumer keeps its version, and the refresh continues in the
+                background. This exception is also an `UnavailableError`.
+        """
+        if timeout is None:
+            timeout = math.inf
+        if isinstance(timeout, bool) or not isinstance(timeout, Real) or not float(timeout) >= 0:
+            raise InvalidError(f"timeout: expected 0 seconds or more, or None, found {timeout!r}")
+        started, limit = self._consumer(), float(timeout)
+        version = _threads.run_cooperatively(lambda: started.refresh(limit))
+        if version is None:
+            raise RefreshTimeoutError(
+                f"the refresh has not finished within {limit:g} s; "
+                "the consumer keeps its version while the refresh continues in the background"
+            )
+        return version
 
     def wait_for_position(self, position: str, *, timeout: float = 60) -> State:
         """Returns a state that contains a write to the source of the dataset, as soon as there is one.

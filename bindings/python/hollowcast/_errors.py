@@ -21,6 +21,10 @@ class UnavailableError(Error):
     """The store does not answer: retry later."""
 
 
+class RefreshTimeoutError(UnavailableError, TimeoutError):
+    """The timeout of `Consumer.refresh` has expired. Programs catch it as either of its base classes."""
+
+
 class CorruptError(Error):
     """Stored bytes are damaged. The message names the object."""
 

@@ -1,8 +1,7 @@
 //! Hands each new version to the thread of Python that runs the tests `require` and `accept`.
 
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
+use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use hollowcast::consumer::ConsumerBuilder;
 use hollowcast::schema::{FieldKind, Schema, StructIndex, Type};
@@ -11,9 +10,6 @@ use pyo3::prelude::*;
 use crate::dicts::Dicts;
 use crate::fork::Reading;
 use crate::state::State;
-
-/// How often a worker thread that waits for a verdict looks for other work. The test may wait for another consumer, which needs that thread.
-const LOOK_FOR_WORK: Duration = Duration::from_millis(10);
 
 /// The old state, the new one, and the way back.
 type Request = (Option<hollowcast::State>, hollowcast::State, Verdict);
@@ -55,23 +51,14 @@ impl Candidates {
     pub(crate) fn connect(&self, builder: ConsumerBuilder) -> ConsumerBuilder {
         const ENDED: &str = "the thread that tests versions has ended";
         let requests = locked(&self.sender).take();
-        builder.accept(move |old, new| {
+        builder.tests_only_wait().accept(move |old, new| {
             let (verdict, verdicts) = mpsc::sync_channel(1);
             requests
                 .as_ref()
                 .ok_or(ENDED)?
                 .send((old.cloned(), new.clone(), Verdict(verdict)))
                 .map_err(|_| ENDED)?;
-            loop {
-                match verdicts.recv_timeout(LOOK_FOR_WORK) {
-                    Ok(None) => return Ok(()),
-                    Ok(Some(objection)) => return Err(objection.into()),
-                    Err(RecvTimeoutError::Disconnected) => return Err(ENDED.into()),
-                    Err(RecvTimeoutError::Timeout) => {
-                        while rayon::yield_now() == Some(rayon::Yield::Executed) {}
-                    }
-                }
-            }
+            verdicts.recv().map_err(|_| ENDED)?.map_or(Ok(()), |objection| Err(objection.into()))
         })
     }
 }

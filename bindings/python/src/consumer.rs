@@ -196,11 +196,15 @@ impl Consumer {
         }
     }
 
-    fn refresh(&self, py: Python<'_>) -> Result<u64> {
-        // In a task, so that Ctrl-C ends only the wait.
+    /// Returns the version, or `None` after `limit` seconds.
+    fn refresh(&self, py: Python<'_>, limit: f64) -> Result<Option<u64>> {
+        // In a task, which goes on while this thread waits for the interpreter lock.
         let consumer = Arc::clone(&self.consumer);
-        let refresh = self.threads.runtime.spawn(async move { consumer.refresh().await });
-        Ok(wait(py, refresh)?.expect("a refresh does not panic")?.to.0)
+        let refresh = async move {
+            tokio::time::timeout(seconds(limit), consumer.refresh_without_cancelling()).await.ok()
+        };
+        let refreshed = wait(py, self.threads.runtime.spawn(refresh))?.expect("a refresh does not panic");
+        Ok(refreshed.transpose()?.map(|refresh| refresh.to.0))
     }
 
     /// Waits for at most `limit` seconds until the state contains a write.

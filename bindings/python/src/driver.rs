@@ -68,6 +68,7 @@ impl Driver {
     ) -> Result<(Vec<String>, Vec<Columns>, bool)> {
         let frames = frames.into_iter().map(|(name, types)| Ok((name, Frame::read(&types)?)));
         let frames = frames.collect::<Result<_>>()?;
+        hollowcast::workers::use_all_cores();
         run(py, RELEASE, async |interrupt| {
             let (publisher, mut cycle) = (options.publisher(&self.notes)?, options.cycle_options()?);
             let (bus, mut stored) = (location.writers_bus()?, None);

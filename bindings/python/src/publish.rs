@@ -99,6 +99,7 @@ pub(crate) fn publish(
     // They are known only after the frames were read.
     let typed: ByType<TypedValue> = typed_values.call0()?.extract()?;
     options.declarations = declarations.call0()?.extract()?;
+    hollowcast::workers::use_all_cores();
     run(py, RELEASE, async |interrupt| {
         location
             .announcing(async |bus| {

@@ -8,14 +8,14 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, Once, PoisonError};
 use std::time::Duration;
 
-use hollowcast::{Error, ErrorKind};
+use hollowcast::{Error, ErrorKind, workers};
 use pyo3::prelude::*;
 use rayon::{ThreadPool, ThreadPoolBuilder};
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::Runtime;
 use tokio::time::{sleep, timeout};
 
 use crate::descriptors::prepare_signal_socket;
-use crate::error::Result;
+use crate::error::{Failure, Result};
 
 /// The time between two checks for signals.
 const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
@@ -28,8 +28,6 @@ pub(crate) struct Threads {
     /// The value of [`FORKS`] in that process.
     forks: u32,
     pub(crate) runtime: Runtime,
-    /// Takes the place of the global pool of rayon, which cannot be started again after a fork.
-    pool: ThreadPool,
 }
 
 impl Threads {
@@ -39,14 +37,18 @@ impl Threads {
         static THREADS: Mutex<Option<&Threads>> = Mutex::new(None);
         let mut threads = THREADS.lock().unwrap_or_else(PoisonError::into_inner);
         threads.take_if(|threads| threads.are_of_parent());
-        if threads.is_none() {
-            prepare_signal_socket()?;
+        if let Some(threads) = *threads {
+            return Ok(threads);
         }
-        Ok(*threads.get_or_insert_with(|| {
-            let runtime = Builder::new_multi_thread().worker_threads(2).enable_all().build();
-            let runtime = runtime.expect("a process can start two more threads");
-            Box::leak(Box::new(Self { forks: count_forks(), runtime, pool: new_pool() }))
-        }))
+        prepare_signal_socket()?;
+        match workers::build_runtime(workers::IO_THREADS) {
+            Ok(runtime) => Ok(*threads.insert(Box::leak(Box::new(Self { forks: count_forks(), runtime })))),
+            Err(error) => {
+                // Creating the exception runs Python code, during which another thread can get the interpreter lock.
+                drop(threads);
+                Err(Failure::from(error).into())
+            }
+        }
     }
 
     /// Whether a fork has left the threads behind. Each lookup asks, so this makes no system call.
@@ -90,11 +92,6 @@ pub(crate) fn join(py: Python<'_>, mut end: Receiver<()>) -> PyResult<()> {
     }
 }
 
-fn new_pool() -> ThreadPool {
-    let builder = ThreadPoolBuilder::new().thread_name(|number| format!("hollowcast-py-{number}"));
-    builder.build().expect("a process can start a thread for each processor")
-}
-
 /// Waits for `future`. It is dropped if a signal handler raises an exception.
 pub(crate) fn wait<T: Send>(py: Python<'_>, future: impl Future<Output = T> + Send) -> PyResult<T> {
     let (runtime, mut future) = (&Threads::get(py)?.runtime, pin!(future));
@@ -106,12 +103,12 @@ pub(crate) fn wait<T: Send>(py: Python<'_>, future: impl Future<Output = T> + Se
     }
 }
 
-/// Runs `work` and its parallel iterators in the pool of the process.
+/// Runs `work` and its parallel iterators in the library's pool. The global pool of rayon would not survive a fork.
 pub(crate) fn compute<T: Send>(
     py: Python<'_>,
     work: impl FnOnce(&Interrupt) -> Result<T> + Send,
 ) -> Result<T> {
-    compute_in(py, &Threads::get(py)?.pool, work)
+    compute_in(py, &*workers::shared_pool()?, work)
 }
 
 /// Runs `work` in `pool`. An exception of a signal handler interrupts the work, and is returned when the work has ended.
@@ -146,8 +143,10 @@ pub(crate) fn run<T: Send>(
     work: impl AsyncFnOnce(&Interrupt) -> hollowcast::Result<T> + Send,
 ) -> Result<T> {
     let runtime = &Threads::get(py)?.runtime;
-    // A thread waits for the store, which must not delay the searches in the pool of the process.
-    compute_in(py, &new_pool(), |interrupt| {
+    workers::start()?;
+    // One of these threads waits for the store and for the pool of the process, so it cannot belong to that pool.
+    let builder = ThreadPoolBuilder::new().thread_name(|number| format!("hollowcast-py-{number}"));
+    compute_in(py, &workers::build_pool(builder, workers::count())?, |interrupt| {
         Ok(runtime.block_on(interrupt.limit(grace, Box::pin(work(interrupt))))?)
     })
 }

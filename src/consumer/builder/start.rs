@@ -30,7 +30,7 @@ use crate::loader::{Purger, RowPolicy, VersionLoader};
 use crate::log::{LogError, check_ring_name};
 use crate::part::Part;
 use crate::state::Indexer;
-use crate::tasks;
+use crate::{tasks, workers};
 
 /// The pause after the first failed refresh. Most failures are short.
 const FIRST_RETRY: Duration = Duration::from_millis(500);
@@ -45,6 +45,7 @@ impl ConsumerBuilder {
     /// # Errors
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
+    /// `Internal` if the worker threads cannot be started.
     pub async fn start(mut self) -> Result<Consumer> {
         let Resolved { storage, is_packed, fleet, purger } = self.resolve()?;
         check_ring_name(&self.identity.ring)?;
@@ -56,6 +57,7 @@ impl ConsumerBuilder {
             self.types = self.types.with_part(part, types);
             self.identity.part = Some(part);
         }
+        workers::start()?;
         let segments = self.open_segments(&storage)?;
         self.name_host(segments.state_directory());
         let rows = RowPolicy::of_consumer(is_packed, self.reads, &segments);
@@ -132,6 +134,7 @@ impl ConsumerBuilder {
             identity: self.identity,
             membership,
             tests: self.tests,
+            tests_only_wait: self.tests_only_wait,
             remote: self.remote,
             indexer,
             packer,
@@ -166,7 +169,14 @@ impl ConsumerBuilder {
             tasks::spawn("scheduler", Scheduler::new(Arc::clone(&shared), purger), Scheduler::run),
             tasks::spawn("reaper", Arc::clone(&shared.reaper), |reaper| Arc::clone(reaper).run().boxed()),
         ];
-        Ok(Consumer { shared, tasks: Arc::new(tasks), reporter: None, bus_status, meter })
+        Ok(Consumer {
+            shared,
+            tasks: Arc::new(tasks),
+            requested: Arc::default(),
+            reporter: None,
+            bus_status,
+            meter,
+        })
     }
 }
 

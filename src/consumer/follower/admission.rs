@@ -120,7 +120,10 @@ impl Follower {
         let (tests, state, version) = (self.tests.clone(), Arc::clone(&new.state), new.state.version());
         let old = self.older_than(state.dataset(), version).map(|old| Arc::clone(&old.state));
         let run = move || tests.iter().try_for_each(|test| test(old.as_deref(), &state));
-        let reason = match workers::run(|| catch_unwind(AssertUnwindSafe(run))).await {
+        let run = || catch_unwind(AssertUnwindSafe(run));
+        let verdict =
+            if self.tests_only_wait { workers::run_blocking(run).await } else { workers::run(run).await };
+        let reason = match verdict {
             Ok(Ok(())) => return Ok(()),
             Ok(Err(objection)) => objection.to_string(),
             Err(panic) => format!("the test panicked: {}", panic_text(&*panic)),

@@ -58,7 +58,7 @@ impl Task {
         options: TaskOptions,
     ) -> BoxFuture<'a, Result<Self>> {
         async move {
-            let threads = OwnThreads::start(options.threads);
+            let threads = OwnThreads::start(options.threads)?;
             let folder = options.temporary_folder.unwrap_or_else(std::env::temp_dir);
             let (range, records) =
                 threads.scope(RangeBuild::start(dataset, plan, number, folder).boxed()).await?;

@@ -35,6 +35,7 @@ mod parts;
 mod patches;
 mod producer;
 mod references;
+mod refresh_timeouts;
 mod restarts;
 mod restored;
 mod retention;

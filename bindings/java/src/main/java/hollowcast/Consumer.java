@@ -2,7 +2,9 @@ package hollowcast;
 
 import hollowcast.HollowcastException.Kind;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -22,6 +24,8 @@ import java.util.concurrent.TimeoutException;
  * a new one. Methods that wait can be interrupted, and throw {@link HollowcastException} if they fail.
  */
 public final class Consumer implements AutoCloseable {
+    private static final Duration NO_LIMIT = ChronoUnit.FOREVER.getDuration();
+
     private final Follower follower;
     /** Admits one request, so that those which nobody waits for cannot pile up. */
     private final Semaphore turn = new Semaphore(1, true);
@@ -97,7 +101,22 @@ public final class Consumer implements AutoCloseable {
 
     /** Looks for a new version now, and returns when the consumer has it. After a failure, the state stays in use. */
     public void refresh() {
-        request("refresh\n", result -> { });
+        refresh(NO_LIMIT);
+    }
+
+    /**
+     * Like {@link #refresh()}, but waits for at most {@code timeout}.
+     *
+     * <p>When the time is over, it fails as {@code UNAVAILABLE}, with a {@link TimeoutException} as the cause. The
+     * consumer keeps its state, and the refresh continues in the background.
+     *
+     * @throws IllegalArgumentException if the timeout is negative
+     */
+    public void refresh(Duration timeout) {
+        if (Objects.requireNonNull(timeout, "timeout").isNegative()) {
+            throw new IllegalArgumentException("the timeout must not be negative, but is " + timeout);
+        }
+        request("refresh\n", timeout, result -> { });
     }
 
     /**
@@ -122,7 +141,7 @@ public final class Consumer implements AutoCloseable {
 
     /** Moves this consumer to a version, and keeps it there until {@link #unpin}. */
     public void pin(long version) {
-        request(Line.format("pin", Long.toString(checkVersion(version))), result -> {
+        request(Line.format("pin", Long.toString(checkVersion(version))), NO_LIMIT, result -> {
             if (result.verb().equals("done")) {
                 follower.pinned = version;
             }
@@ -131,7 +150,7 @@ public final class Consumer implements AutoCloseable {
 
     /** Ends the pin and refreshes. If the agent got the request, the pin has ended even if that refresh fails. */
     public void unpin() {
-        request("unpin\n", result -> follower.pinned = 0);
+        request("unpin\n", NO_LIMIT, result -> follower.pinned = 0);
     }
 
     /** Complains about the current version, so that its rollout is taken back. That needs a name. It does not wait. */
@@ -154,13 +173,17 @@ public final class Consumer implements AutoCloseable {
     }
 
     /** Sends a line to the agent. {@code then} gets its answer, also if this thread has stopped waiting. */
-    private void request(String line, java.util.function.Consumer<Line> then) {
+    private void request(String line, Duration timeout, java.util.function.Consumer<Line> then) {
         refuseOwnThread();
         Line result = null;
         Connection agent = null;
+        long limitNanos = TimeUnit.NANOSECONDS.convert(timeout);
+        long begunNanos = System.nanoTime();
         try {
             if (!follower.isClosing()) {
-                turn.acquire();
+                if (!turn.tryAcquire(limitNanos, TimeUnit.NANOSECONDS)) {
+                    throw new TimeoutException("an earlier request is still running");
+                }
                 var answered = new CompletableFuture<Line>();
                 CompletableFuture<Line> handled = answered.whenComplete((answer, never) -> {
                     if (answer != null) {
@@ -170,10 +193,13 @@ public final class Consumer implements AutoCloseable {
                 });
                 agent = follower.connection;
                 agent.request(line, answered);
-                result = handled.get();
+                result = handled.get(limitNanos - (System.nanoTime() - begunNanos), TimeUnit.NANOSECONDS);
             }
         } catch (InterruptedException interrupt) {
             throw HollowcastException.interrupted(interrupt);
+        } catch (TimeoutException late) {
+            throw new HollowcastException(Kind.UNAVAILABLE, "the refresh has not finished within " + timeout.toMillis()
+                    + " ms; the consumer keeps its version while the refresh continues in the background", late);
         } catch (ExecutionException unexpected) {
             throw new HollowcastException(Kind.INTERNAL, "the request has failed", unexpected);
         }
