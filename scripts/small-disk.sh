@@ -25,7 +25,9 @@ publish() {
 }
 
 publish 1
-bytes=$(find producer/segments -type f -exec cat {} + | wc -c)
+# The size of a version as plain rows. The directory of the producer also has its packed rows.
+"$HOLLOWCAST_PROGRAM" publish data/plain items.csv --type Item --key sku --packed=false --state-dir plain >publish.log 2>&1
+bytes=$(find plain/segments -type f -exec cat {} + | wc -c)
 for language; do
     case $language in
         go)

@@ -7,6 +7,13 @@ use crate::identifiers::DatasetId;
 use crate::workers;
 
 impl VersionLoader {
+    /// For a producer, which records no state: any section in its directory may be one of its own last snapshot.
+    pub(crate) fn expecting_own_snapshot(self) -> Self {
+        let names = self.segments.reusable().and_then(|directory| directory.section_names().ok());
+        self.has_fetched_snapshot.store(names.is_some_and(|names| !names.is_empty()), Ordering::Relaxed);
+        self
+    }
+
     /// Tells whether all sections of `route` are wanted, and the host probably has none of them.
     ///
     /// A wrong guess costs requests that are cancelled when the header arrives. A folder has no round trips to save.

@@ -368,7 +368,8 @@ impl ProducerBuilder {
         }
         let loader = VersionLoader::new(&dataset, segments)
             .with_chosen_transfer(self.transfer)
-            .with_progress(self.progress);
+            .with_progress(self.progress)
+            .expecting_own_snapshot();
         let loader = if self.compares_all_records { loader } else { loader.keeping_packed_rows() };
         let mut log = Log::new(dataset, self.writer);
         if let Some(why) = &self.skips_rules {

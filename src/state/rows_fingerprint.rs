@@ -2,7 +2,7 @@
 //!
 //! It is most of the work of verifying a snapshot. The loader computes it for each section that arrives, while it fetches the others.
 
-use crate::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
+use crate::format::sections::packed::{PackedRows, StaysPlain, UnpackedRow, Wanted};
 use crate::format::sections::rows::RowList;
 use crate::format::sections::shard::{Populated, ShardRows};
 use crate::identifiers::{Fingerprint, TypeId};
@@ -45,6 +45,20 @@ pub(super) fn of_packed_rows(rows: &PackedRows, type_id: TypeId) -> Result<Finge
         sum.add(slot).map_err(|error| (slot, error))?;
     }
     Ok(sum.fingerprint())
+}
+
+/// [Verifies](PackedRows::verify) rows that this process has packed from the message `plain`, and adds their
+/// fingerprints in the same pass.
+pub(super) fn of_own_packed_rows(
+    rows: &PackedRows,
+    plain: &[u64],
+    type_id: TypeId,
+) -> Result<Fingerprint, StaysPlain> {
+    let (mut sum, mut scratch) = (Fingerprint::default(), Vec::new());
+    rows.verify(plain, |row| {
+        sum = sum.plus(Fingerprint::of_record(type_id, record_hash(row.canonical(&mut scratch))));
+    })?;
+    Ok(sum)
 }
 
 /// The fingerprint of some slots of a packed section.

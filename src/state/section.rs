@@ -64,10 +64,9 @@ impl Section {
         self
     }
 
-    /// As [`Section::with_fingerprint`], for packed rows that this process has made of the message `plain`.
-    pub(super) fn with_fingerprint_of(mut self, plain: &[u64], type_id: TypeId) -> Self {
-        self.fingerprint = rows_fingerprint::of_section(plain, type_id);
-        self
+    /// As [`Section::with_fingerprint`], for a fingerprint that this process has computed from the same records.
+    pub(super) fn with_known_fingerprint(self, fingerprint: Fingerprint) -> Self {
+        Self { fingerprint: Some(fingerprint), ..self }
     }
 
     /// Returns the fingerprint of the records, if it is known.

@@ -256,7 +256,7 @@ mod busy {
             sections
                 .push(names.filter(|name| name.split('.').nth(1) == Some("seg")).collect::<BTreeSet<_>>());
         }
-        assert_eq!(sections[0].len(), 4, "rows and keys of two shards");
+        assert_eq!(sections[0].len(), 6, "plain rows, packed rows and keys of two shards");
         assert_eq!(sections[0], sections[1]);
     }
 }

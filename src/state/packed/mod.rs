@@ -24,7 +24,7 @@ pub use columns::ColumnOwner;
 use columns::Columns;
 pub(super) use deferred::SnapshotFacts;
 pub(super) use keys::KeptBytes;
-pub(super) use packing::store_packed;
+pub(super) use packing::{pack_and_verify, store_packed};
 pub(crate) use published::{PublishedRows, RowWatchers};
 pub use reader::TableReader;
 pub(crate) use unpacking::{UnpackError, unpack_all};

@@ -11,8 +11,12 @@ use rayon::prelude::*;
 
 use super::{Columns, Packed};
 use crate::cache::{CacheError, SectionName, SectionWriter, SegmentStore, packing_recipe};
-use crate::format::sections::packed::{FORMAT, PackError, PackedRows, Wanted, pack, pack_to_words};
+use crate::format::sections::packed::{
+    FORMAT, PackError, PackedRows, StaysPlain, Wanted, pack, pack_in_memory,
+};
+use crate::identifiers::{Fingerprint, TypeId};
 use crate::state::records::Records;
+use crate::state::rows_fingerprint::of_own_packed_rows;
 use crate::state::{Section, State, Table};
 
 const _: () = assert!(FORMAT == 1, "`packing_recipe` names the format");
@@ -155,16 +159,17 @@ impl Table {
     }
 }
 
-/// Packs the rows section with the message `plain`, and stores the result. Returns `None` if it stays plain.
+/// Packs the rows section with the message `plain`, verifies the result, and stores it. The section knows the
+/// fingerprint of its records. Returns `None` if the shard stays plain.
 pub(in crate::state) fn store_packed(
     type_name: &str,
     plain: &[u64],
     segments: &SegmentStore,
 ) -> Result<Option<Section>, CacheError> {
     let stored = if segments.state_directory().is_some() {
-        pack_to_file(plain, segments)?
+        pack_to_file(plain, TypeId::of(type_name), segments)?
     } else {
-        pack_to_heap(plain, segments)?
+        pack_to_heap(plain, TypeId::of(type_name), segments)?
     };
     match stored {
         Ok(section) => Ok(Some(section)),
@@ -176,7 +181,11 @@ pub(in crate::state) fn store_packed(
     }
 }
 
-fn pack_to_file(plain: &[u64], segments: &SegmentStore) -> Result<Result<Section, PackError>, CacheError> {
+fn pack_to_file(
+    plain: &[u64],
+    type_id: TypeId,
+    segments: &SegmentStore,
+) -> Result<Result<Section, PackError>, CacheError> {
     let mut pieces = Pieces { writer: segments.create(size_of_val(plain) as u64 / 2)?, piece: Vec::new() };
     let head = match pack(plain, &mut pieces) {
         Ok(head) => head,
@@ -186,19 +195,39 @@ fn pack_to_file(plain: &[u64], segments: &SegmentStore) -> Result<Result<Section
     written.map_err(CacheError::of_section)?;
     let (segment, seal) = pieces.writer.finish(None)?.split();
     let name = seal.name().unwrap_or_else(|| SectionName::of(segment.section_bytes()));
-    seal.seal_if_possible();
-    Ok(Ok(Section::new(name, segment)))
+    let section = Section::new(name, segment);
+    let rows = PackedRows::open(Arc::clone(section.segment())).map_err(|_| StaysPlain::Irregular);
+    // A file that fails gets no seal and no note, so nothing finds it, and it is the first to be evicted.
+    let verified = rows.and_then(|rows| of_own_packed_rows(&rows, plain, type_id));
+    Ok(verified.map_err(PackError::from).map(|fingerprint| {
+        seal.seal_if_possible();
+        section.with_known_fingerprint(fingerprint)
+    }))
 }
 
 /// A section on the heap cannot grow, so its size must be known before it is stored.
-fn pack_to_heap(plain: &[u64], segments: &SegmentStore) -> Result<Result<Section, PackError>, CacheError> {
-    match pack_to_words(plain) {
-        Ok(framed) => {
-            let (name, segment) = segments.store(bytemuck::cast_slice(&framed))?;
-            Ok(Ok(Section::new(name, segment)))
-        }
-        Err(error) => Ok(Err(error)),
-    }
+fn pack_to_heap(
+    plain: &[u64],
+    type_id: TypeId,
+    segments: &SegmentStore,
+) -> Result<Result<Section, PackError>, CacheError> {
+    let (rows, fingerprint) = match pack_and_verify(plain, type_id) {
+        Ok(verified) => verified,
+        Err(error) => return Ok(Err(error)),
+    };
+    let (name, segment) = segments.store(rows.segment().section_bytes())?;
+    Ok(Ok(Section::new(name, segment).with_known_fingerprint(fingerprint)))
+}
+
+/// Packs the rows section with the message `plain` into memory, and verifies the result. Returns it with the
+/// fingerprint of its records.
+pub(in crate::state) fn pack_and_verify(
+    plain: &[u64],
+    type_id: TypeId,
+) -> Result<(PackedRows, Fingerprint), PackError> {
+    let rows = pack_in_memory(plain)?;
+    let fingerprint = of_own_packed_rows(&rows, plain, type_id)?;
+    Ok((rows, fingerprint))
 }
 
 /// Writes a section in pieces of [`PIECE_BYTES`].

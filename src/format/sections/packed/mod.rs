@@ -19,12 +19,14 @@ mod texts;
 mod tokens;
 mod unpack;
 mod value;
+mod verify;
 mod writer;
 
 pub use plain::PlainSection;
 pub use reader::PackedRows;
 pub use row::{UnpackedRow, Wanted};
 pub(crate) use texts::TextReader;
+pub(crate) use writer::pack_in_memory;
 pub use writer::{estimate, pack, pack_to_words};
 
 use super::message::{SectionError, inconsistent};

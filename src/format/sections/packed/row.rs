@@ -5,7 +5,7 @@ use capnp::traits::{IntoInternalStructReader, OwnedStruct};
 
 use super::unpack::pointer_to;
 use crate::segment::AnyRecord;
-use crate::wire::{Child, EMPTY_STRUCT, StructReader, WireError, struct_pointer, subtree};
+use crate::wire::{Child, EMPTY_STRUCT, StructReader, WireError, struct_pointer, subtree, without_zeros};
 
 /// The pointers of a row that are unpacked. The others are null.
 #[derive(Clone, Debug)]
@@ -91,6 +91,29 @@ impl UnpackedRow {
     #[inline]
     pub(crate) fn reader_of(words: &[u64]) -> StructReader<'_> {
         StructReader::within(words, 1, (words[0] >> 32) as u32)
+    }
+
+    /// Returns the canonical message of a whole row whose subtrees are canonical. It may be built in `scratch`.
+    ///
+    /// Unlike [`gather`](crate::wire::gather), this neither walks nor checks the subtrees, which are in order already.
+    #[inline]
+    pub(crate) fn canonical<'r>(&'r self, scratch: &'r mut Vec<u64>) -> &'r [u64] {
+        let (row, words) = (self.reader(), self.words());
+        let (data, pointers) = (without_zeros(row.data_section()), without_zeros(row.pointer_section()));
+        let subtrees = 1 + row.data_section().len() + row.pointer_section().len();
+        if 1 + data.len() + pointers.len() == subtrees {
+            return words;
+        }
+        // Each null pointer that is cut off brings the subtrees one word closer.
+        let closer = ((row.pointer_section().len() - pointers.len()) as u64) << 2;
+        let moved =
+            |pointer: &u64| if matches!(*pointer, 0 | EMPTY_STRUCT) { *pointer } else { pointer - closer };
+        scratch.clear();
+        scratch.push(pointer_to(struct_pointer(data.len() as u16, pointers.len() as u16), 0, 1));
+        scratch.extend_from_slice(data);
+        scratch.extend(pointers.iter().map(moved));
+        scratch.extend_from_slice(&words[subtrees..]);
+        scratch
     }
 
     /// Returns the row as the generated reader of `T`, which must be the type of the record.

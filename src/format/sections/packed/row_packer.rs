@@ -1,29 +1,24 @@
-//! Turns the words of a row into bits, and checks that they unpack to the same words.
+//! Turns the words of a row into bits.
 
 use super::bits::BitWriter;
-use super::fields::{self, Field};
 use super::model::{FieldCoder, Model};
-use super::unpack::{Elements, Unpacker};
+use super::unpack::Elements;
 use super::value::{Value, empty_elements, movable};
-use super::{MAX_ROW_WORDS, StaysPlain, Wanted, header};
+use super::{MAX_ROW_WORDS, StaysPlain, header};
 use crate::format::sections::rows::RowList;
 use crate::segment::prefetch;
-use crate::wire::{EMPTY_STRUCT, StructReader, are_equal, prefetch_values};
+use crate::wire::{StructReader, prefetch_values};
 
 /// The number of places for [`Repeated`] values.
 const REPEATED_PLACES: usize = 1 << 14;
 /// The values of a row are prefetched this many rows before they are read.
-const ROWS_AHEAD: u32 = 4;
-/// The bits of a pointer that hold its distance.
-const DISTANCE_BITS: u64 = 0xFFFF_FFFC;
+pub(super) const ROWS_AHEAD: u32 = 4;
 
 /// Packs the rows of one shard, one after another.
 pub(super) struct RowPacker<'a> {
     plain: &'a [u64],
     rows: RowList,
     model: &'a Model<'a>,
-    /// The fields as a reader will see them.
-    fields: Vec<Field>,
     /// The last row.
     pub(super) bits: BitWriter,
     /// By a hash of their pointers.
@@ -31,7 +26,6 @@ pub(super) struct RowPacker<'a> {
     /// The largest target of a row's pointer so far. Values are stored in the order of their first rows.
     last_target: usize,
     tokens: Vec<u16>,
-    unpacked: Vec<u64>,
     /// How many more words the row may have. An element without bits counts as a word.
     words_left: usize,
 }
@@ -52,13 +46,12 @@ struct Repeated {
 
 impl<'a> RowPacker<'a> {
     pub(super) fn new(plain: &'a [u64], rows: RowList, model: &'a Model<'a>) -> Self {
-        let fields = fields::parse(&model.fields, model.tables.len()).expect("the model keeps the limits");
-        let (bits, tokens, unpacked) = Default::default();
+        let (bits, tokens) = Default::default();
         let repeated = vec![Repeated::default(); REPEATED_PLACES];
-        Self { plain, rows, model, fields, bits, repeated, last_target: 0, tokens, unpacked, words_left: 0 }
+        Self { plain, rows, model, bits, repeated, last_target: 0, tokens, words_left: 0 }
     }
 
-    /// Packs the row in `slot` into `bits`, and verifies it (keeps semantics 8). Returns its number of bytes.
+    /// Packs the row in `slot` into `bits`. Returns its number of bytes.
     pub(super) fn pack(&mut self, slot: u32) -> Result<usize, StaysPlain> {
         if slot + ROWS_AHEAD < self.rows.len() {
             self.prefetch(self.rows.row(self.plain, slot + ROWS_AHEAD));
@@ -72,13 +65,7 @@ impl<'a> RowPacker<'a> {
         for index in 0..u32::from(width.pointer_words) {
             self.pointer_of_row(record.children.start + index as usize, row.pointer_at(index) as usize)?;
         }
-        let length = self.bits.finish();
-
-        let unpacker = Unpacker::new(&self.fields, &self.model.tables, self.bits.bytes(), &mut self.unpacked);
-        let words = unpacker
-            .row(0, width, &Wanted::NONE, |_| true, &Wanted::ALL)
-            .map_err(|_| StaysPlain::Irregular)?;
-        if is_unpacked_row(row, &self.unpacked[..words]) { Ok(length) } else { Err(StaysPlain::Irregular) }
+        Ok(self.bits.finish())
     }
 
     #[inline(always)]
@@ -212,34 +199,8 @@ fn place_of(pointer: u64) -> usize {
     (pointer.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> (u64::BITS - REPEATED_PLACES.ilog2())) as usize
 }
 
-/// Tells whether `unpacked` has the data and the subtrees of `row`.
-///
-/// The unpacker puts each subtree directly before the next one, so none needs to be walked to find its end.
-#[inline(always)]
-fn is_unpacked_row(row: StructReader<'_>, unpacked: &[u64]) -> bool {
-    let first_pointer = 1 + usize::from(row.data_words());
-    let mut end = unpacked.len();
-    for (index, stored) in row.pointer_section().iter().enumerate().rev() {
-        let own = unpacked[first_pointer + index];
-        if (own ^ stored) & !DISTANCE_BITS != 0 || (own == 0) != (*stored == 0) {
-            return false;
-        }
-        if own == 0 || own == EMPTY_STRUCT {
-            continue;
-        }
-        let start = target_of(own, first_pointer + index);
-        let stored_start = target_of(*stored, row.pointer_at(index as u32) as usize);
-        let stored_words = row.segment().get(stored_start..stored_start + end - start);
-        if !stored_words.is_some_and(|words| are_equal(words, &unpacked[start..end])) {
-            return false;
-        }
-        end = start;
-    }
-    are_equal(&unpacked[1..first_pointer], row.data_section())
-}
-
 /// Returns the first word of the target of the pointer in word `at`.
 #[inline(always)]
-fn target_of(pointer: u64, at: usize) -> usize {
+pub(super) fn target_of(pointer: u64, at: usize) -> usize {
     (absolute_pointer(pointer, at + 1) as u32 >> 2) as usize
 }

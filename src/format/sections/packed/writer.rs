@@ -1,13 +1,15 @@
 //! Writes a packed section.
 
 use std::io::{self, BufWriter, Write};
+use std::sync::Arc;
 
 use super::bits::{BitWriter, width_of};
 use super::model::Model;
 use super::reader::directory_words;
 use super::row_packer::RowPacker;
-use super::{BLOCK_SLOTS, FORMAT, HEAD_WORDS, PackError, ROOT, StaysPlain};
+use super::{BLOCK_SLOTS, FORMAT, HEAD_WORDS, PackError, PackedRows, ROOT, StaysPlain};
 use crate::format::sections::shard::ShardRows;
+use crate::segment::Segment;
 
 /// The start of each row is kept in memory until the end.
 const MAX_SLOTS: u32 = 1 << 21;
@@ -22,6 +24,7 @@ const HEAD_BYTES: usize = 8 * (1 + HEAD_WORDS);
 /// Packs the rows section with the message `plain`, and writes the packed section with its frame to `out`.
 ///
 /// The first bytes are only known at the end. They are returned, and the caller must write them over the start of `out`.
+/// It must then verify the finished section, because the packer does not check its own output.
 pub fn pack(plain: &[u64], out: &mut dyn Write) -> Result<[u8; HEAD_BYTES], PackError> {
     let packer = Packer::new(plain)?;
     let (model, slots) = (&packer.model, packer.shard.rows.len());
@@ -65,12 +68,21 @@ pub fn pack(plain: &[u64], out: &mut dyn Write) -> Result<[u8; HEAD_BYTES], Pack
     ]))
 }
 
-/// As [`pack`], into memory. Returns the section with its frame.
-pub fn pack_to_words(plain: &[u64]) -> Result<Vec<u64>, PackError> {
+/// As [`pack`], into memory. The caller must [verify](PackedRows::verify) the result.
+pub(crate) fn pack_in_memory(plain: &[u64]) -> Result<PackedRows, PackError> {
     let mut bytes = Vec::new();
     let head = pack(plain, &mut bytes)?;
     bytes[..HEAD_BYTES].copy_from_slice(&head);
-    Ok(bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect())
+    let framed: Vec<u64> = bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
+    let segment = Segment::heap(framed, bytes.len() as u64).map_err(|_| StaysPlain::Irregular)?;
+    Ok(PackedRows::open(Arc::new(segment)).map_err(|_| StaysPlain::Irregular)?)
+}
+
+/// Packs the rows section with the message `plain`, and verifies the result. Returns the section with its frame.
+pub fn pack_to_words(plain: &[u64]) -> Result<Vec<u64>, PackError> {
+    let packed = pack_in_memory(plain)?;
+    packed.verify(plain, |_| ())?;
+    Ok(bytemuck::cast_slice(packed.segment().section_bytes()).to_vec())
 }
 
 /// Estimates the bytes that [`pack`] would write, from some rows that are spread over the shard.

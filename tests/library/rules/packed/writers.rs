@@ -1,10 +1,13 @@
-//! A restarted producer unpacks the newest version only for a full cycle.
+//! A restarted producer finds its own snapshot on its host, and unpacks any other snapshot only for a full cycle.
+
+use std::os::unix::fs::MetadataExt;
 
 use hollowcast::consumer::Memory;
 use hollowcast::producer::Deltas;
 use hollowcast::state::Row;
 
 use super::Site;
+use crate::rules::fixture::Fixture;
 use crate::support::cities::{add, cities, schema};
 use crate::support::published;
 
@@ -40,6 +43,39 @@ async fn changes_are_published_without_plain_rows() {
         }
         assert_eq!(site.plain_files(), 0);
         site.check_history().await;
+    }
+}
+
+/// Each producer opens the state directory anew, as another process does.
+#[tokio::test]
+async fn the_next_producer_neither_downloads_nor_unpacks_the_own_snapshot_semantics_9() {
+    let fixture = Fixture::on_disk();
+    let start =
+        |is_full| fixture.producer_builder(schema()).memory(fixture.mapped()).compares_all_records(is_full);
+    let name = |id: u64| format!("City {:032x}", xxhash_rust::xxh3::xxh3_128(&id.to_le_bytes()));
+    let names: Vec<_> = (0..6000).map(name).collect();
+    let all: Vec<_> = (0..).zip(names.iter().map(String::as_str)).collect();
+    let mut first = start(true).start().await.unwrap();
+    let length = published(first.cycle(|writer| add(writer, &all)).await).bytes.snapshot.unwrap();
+    first.stop().await;
+    let files = || {
+        let files = std::fs::read_dir(fixture.folder.path().join("segments")).unwrap();
+        let files = files.map(|file| file.unwrap().path()).filter(|path| path.extension().unwrap() == "seg");
+        files.map(|path| (path.metadata().unwrap().ino(), path)).collect::<std::collections::BTreeSet<_>>()
+    };
+    let before = files();
+    assert!(length > 100_000, "the request for the header would get all {length} bytes");
+    for is_full in [true, false] {
+        fixture.store.fetched_bytes();
+        fixture.store.requests();
+        let next = start(is_full).start().await.unwrap();
+        let requests = fixture.store.requests();
+        let of_snapshot = requests.iter().filter(|request| request.contains("snapshots/"));
+        assert_eq!(of_snapshot.count(), 1, "only its header is fetched: {requests:?}");
+        assert!(fixture.store.fetched_bytes() <= 64 << 10);
+        assert_eq!(files(), before);
+        assert!(cities(next.state()).into_values().eq(names.iter().cloned()));
+        next.stop().await;
     }
 }
 
