@@ -225,8 +225,7 @@ impl Producer {
             };
             let (prepared, rules) = join(workers::run(move || preparation.run(records)), rules).await;
             rules?;
-            let encoded = prepared.as_ref().map(|found| found.as_ref().map(|(prepared, _)| prepared));
-            self.recheck_after_encoding(encoded).await?;
+            self.recheck_after_encoding(prepared.as_ref().map(Option::as_ref)).await?;
             let Some((prepared, changes)) = prepared? else {
                 return self.confirm_unchanged(kind).await;
             };

@@ -117,7 +117,7 @@ use crate::tasks::log_fields::with_version;
 use background_snapshot::BackgroundSnapshot;
 use builder::Settings;
 use newest::Newest;
-use recheck::Rechecked;
+use recheck::{Allowance, Rechecked};
 use tracker::CycleTracker;
 
 /// Publishes versions of a dataset, which it owns until another producer claims the dataset.
@@ -138,6 +138,7 @@ pub struct Producer {
     background_snapshot: BackgroundSnapshot,
     purger: Box<Purger>,
     rechecked: Rechecked,
+    allowance: Allowance,
 }
 
 impl Producer {

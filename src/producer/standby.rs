@@ -11,7 +11,7 @@ use super::Producer;
 use super::background_snapshot::BackgroundSnapshot;
 use super::builder::Settings;
 use super::newest::{self, Newest};
-use super::recheck::Rechecked;
+use super::recheck::{Allowance, Rechecked};
 use super::tracker::CycleTracker;
 use crate::announce::{AnnouncementWatcher, HintWriter, PollOptions, StoreWatcher};
 use crate::environment::{Backoff, Environment};
@@ -204,6 +204,7 @@ impl Standby {
             }
         };
         let clock = Arc::clone(&log.dataset().environment().clock);
+        let allowance = Allowance::beginning_at(clock.monotonic());
         Ok(Producer {
             tracker: CycleTracker::new(settings.listeners.clone(), clock),
             hints: HintWriter::start(log.dataset()),
@@ -218,6 +219,7 @@ impl Standby {
             background_snapshot: BackgroundSnapshot::default(),
             purger,
             rechecked: Rechecked::Nothing,
+            allowance,
         })
     }
 }

@@ -233,6 +233,22 @@ async fn a_running_producer_rechecks_from_time_to_time_and_not_for_each_delta_se
     site.check(site.producer.state(), "an idle producer");
 }
 
+/// The row is damaged between two rechecks. The delta once built its fingerprint on it, and no host could load it.
+#[tokio::test(start_paused = true)]
+async fn a_delta_hashes_the_files_that_it_builds_on_semantics_24() {
+    for (deltas, is_in_base) in [(Deltas::Rows, true), (Deltas::Fields, true), (Deltas::Rows, false)] {
+        let mut site = Site::of_writer(|builder| builder.deltas(deltas)).await;
+        published(site.rename(7..8, false).await);
+        let id = if is_in_base { 8 } else { 7 };
+        site.damage_city(id);
+        sleep(Duration::from_millis(100)).await;
+        let error = site.rename(id..id + 1, false).await.unwrap_err();
+        assert_eq!((error.kind(), site.producer.version().0), (ErrorKind::Conflict, 2), "{error}");
+        assert!(published(site.rename(id..id + 1, false).await).bytes.snapshot.is_none());
+        site.check_dataset(&format!("{deltas:?}")).await;
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_cycle_that_meets_damage_publishes_nothing_and_the_next_one_succeeds_semantics_24() {
     let mut site = Site::of_writer(|builder| builder).await;
