@@ -221,6 +221,8 @@ impl ProducerBuilder {
     }
 
     /// Sets after how many versions a snapshot is due, at most 256. Default: 32.
+    ///
+    /// A snapshot is due sooner if the deltas since the last snapshot exceed a quarter of its size.
     #[must_use]
     pub fn snapshot_every(mut self, versions: u64) -> Self {
         self.settings.snapshot_every = versions;

@@ -6,6 +6,10 @@ use crate::log::SnapshotReference;
 /// The number of versions after which a snapshot is due. It limits what a new consumer fetches besides the snapshot.
 pub const DEFAULT_SNAPSHOT_EVERY: u64 = 32;
 
+/// The deltas of a tiny dataset may reach this size, or half of its snapshot if that is less. They consist mostly of
+/// their headers, so a quarter would give nearly every second version a snapshot, and no start would be faster.
+const TINY_DELTAS_BYTES: u64 = 4 << 10;
+
 /// Tells when a snapshot of the next version is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SnapshotDue {
@@ -15,7 +19,8 @@ pub(super) enum SnapshotDue {
 }
 
 impl SnapshotDue {
-    /// A snapshot is due with the first version, after `every` versions, and if the deltas since the last snapshot exceed half of its size.
+    /// A snapshot is due with the first version, after `every` versions, and if the deltas since the last snapshot
+    /// exceed a quarter of its size.
     ///
     /// Patches count like whole rows, because a new consumer has to expand them.
     pub(super) fn after(latest: Option<&Manifest>, snapshots: &[SnapshotReference], every: u64) -> Self {
@@ -29,7 +34,8 @@ impl SnapshotDue {
         let Some(spent) = latest.expanded_lengths_after(last.version).sum::<Option<u64>>() else {
             return Self::Always;
         };
-        Self::BeyondDelta((last.bytes / 2).saturating_sub(spent))
+        let limit = (last.bytes / 4).max(TINY_DELTAS_BYTES.min(last.bytes / 2));
+        Self::BeyondDelta(limit.saturating_sub(spent))
     }
 
     /// Like [`SnapshotDue::after`], but only if the snapshot cannot be built later.
@@ -82,9 +88,11 @@ mod tests {
 
     /// The delta of sample version `n` has 1000 + `n` bytes.
     #[test]
-    fn deltas_may_grow_to_half_of_a_snapshot_semantics_11() {
+    fn deltas_may_grow_to_a_quarter_of_a_snapshot_semantics_11() {
         let before = 1002 + 1003 + 1004;
-        assert_eq!(due(4, 10_000, 32), SnapshotDue::BeyondDelta(5000 - before));
+        assert_eq!(due(4, 20_000, 32), SnapshotDue::BeyondDelta(5000 - before));
+        assert_eq!(due(4, 10_000, 32), SnapshotDue::BeyondDelta(4096 - before));
+        assert_eq!(due(4, 7000, 32), SnapshotDue::BeyondDelta(3500 - before));
         assert_eq!(due(4, 2 * before, 32), SnapshotDue::BeyondDelta(0));
         assert!(SnapshotDue::BeyondDelta(10).is_due(11) && !SnapshotDue::BeyondDelta(10).is_due(10));
         assert_eq!(SnapshotDue::after(None, &[], 32), SnapshotDue::Always);

@@ -266,7 +266,7 @@ mod busy {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn small_versions_get_a_snapshot_only_every_128_versions() {
-        // So many bytes that the deltas do not add up to half of a snapshot.
+        // So many bytes that the deltas do not add up to a quarter of a snapshot.
         let prices = (0..40_000u64).map(|id| (id, Some(id.wrapping_mul(0x9e37_79b9_7f4a_7c15))));
         let world = World::new(&prices.collect::<Vec<_>>());
         let (feed, store) = (world.start(), dataset(world.store.clone()));

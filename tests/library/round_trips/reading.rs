@@ -115,7 +115,7 @@ mod busy {
             builder.compression(Compression::Plain).packed_snapshots(false).start().await.unwrap();
         // Each delta is longer than the request for a header, and all are too small for another snapshot.
         let name = |id: u32| format!("{id:07}").repeat(10_000);
-        published(producer.cycle(|writer| (0..300).try_for_each(|id| add(writer, &[(id, &name(id))]))).await);
+        published(producer.cycle(|writer| (0..600).try_for_each(|id| add(writer, &[(id, &name(id))]))).await);
         for id in 0..127 {
             let version =
                 published(producer.incremental(|writer| upsert(writer, &[(id, &name(id + 1))])).await);

@@ -257,10 +257,12 @@ async fn a_restart_needs_neither_the_store_nor_the_patches_semantics_24() {
 #[tokio::test]
 async fn the_room_that_a_delta_needs_includes_its_expanded_rows() {
     let fixture = Fixture::new();
-    let mut producer = producer(&fixture, Deltas::Fields).await;
+    // With so many cities, the change makes no snapshot due.
+    let mut producer = fixture.producer_builder(schema()).deltas(Deltas::Fields).start().await.unwrap();
+    published(producer.cycle(|writer| (0..5000).try_for_each(|id| add(writer, &[(id, &name(id, 0))]))).await);
     let consumer =
         fixture.quiet_consumer().memory(fixture.mapped()).state_limit(4 << 20).start().await.unwrap();
-    change(&mut producer, 800).await;
+    assert_eq!(change(&mut producer, 800).await.bytes.snapshot, None);
     assert_eq!(formats(&fixture, "deltas").await, [2]);
     fs::write(fixture.folder.path().join("other"), vec![1; 4 << 20]).unwrap();
     let error = consumer.refresh().await.unwrap_err();

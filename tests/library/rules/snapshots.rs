@@ -51,25 +51,45 @@ async fn the_first_version_and_every_nth_have_a_snapshot_semantics_11() {
 }
 
 #[tokio::test]
-async fn a_snapshot_is_due_when_deltas_outweigh_half_of_it_semantics_11() {
+async fn a_snapshot_is_due_when_deltas_outweigh_a_quarter_of_it_semantics_11() {
     let fixture = Fixture::new();
     let mut producer =
         fixture.producer_builder(schema()).deltas(Deltas::Rows).snapshot_every(200).start().await.unwrap();
-    let of = |turn: u32| -> Vec<(u32, String)> {
-        (0..2000).map(|id| (id, format!("City {} of turn {turn}", id * 7919 + turn * 104_729))).collect()
-    };
-    let state = |turn| {
-        let pairs = of(turn);
+    // Each turn renames another twentieth of the cities.
+    let state = |turn: u32| {
         move |writer: &Writer| {
             let index = writer.type_index("City")?;
-            pairs.iter().try_for_each(|(id, name)| writer.add_words(index, &city(*id, name)))
+            let name = |id: u32| format!("City {}", id * 7919 + u32::from(id < 250 * turn) * 104_729);
+            (0..5000).try_for_each(|id| writer.add_words(index, &city(id, &name(id))))
         }
     };
-    published(producer.cycle(state(0)).await);
-    // All records differ, so the delta alone is larger than half a snapshot.
-    let second = published(producer.cycle(state(1)).await);
-    assert!(second.bytes.delta.unwrap() > second.bytes.snapshot.unwrap() / 2);
-    assert_eq!(snapshots_of(&mut producer, &fixture, 3).await, [1, 2]);
+    let mut snapshot = published(producer.cycle(state(0)).await).bytes.snapshot.unwrap();
+    let (mut deltas, mut snapshots) = (0, 0);
+    for turn in 1..=8 {
+        let bytes = published(producer.cycle(state(turn)).await).bytes;
+        deltas += bytes.delta.unwrap();
+        assert_eq!(bytes.snapshot.is_some(), 4 * deltas > snapshot, "{deltas} of {snapshot} bytes");
+        if let Some(bytes) = bytes.snapshot {
+            (snapshot, deltas, snapshots) = (bytes, 0, snapshots + 1);
+        }
+    }
+    assert!((1..=4).contains(&snapshots), "{snapshots} snapshots");
+}
+
+/// The headers alone make each delta of this dataset large.
+#[tokio::test]
+async fn the_deltas_of_a_tiny_dataset_may_grow_to_half_of_its_snapshot_semantics_11() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_builder(schema()).deltas(Deltas::Rows).start().await.unwrap();
+    let first = published(producer.cycle(|writer| add(writer, &[(1, "Rome"), (2, "Oslo")])).await);
+    let (snapshot, mut deltas) = (first.bytes.snapshot.unwrap(), 0);
+    assert!(snapshot <= 8192, "{snapshot}");
+    while 2 * deltas <= snapshot {
+        let name = format!("Rome {deltas}");
+        let bytes = published(producer.incremental(|writer| upsert(writer, &[(1, &name)])).await).bytes;
+        deltas += bytes.delta.unwrap();
+        assert_eq!(bytes.snapshot.is_some(), 2 * deltas > snapshot, "{deltas} of {snapshot} bytes");
+    }
 }
 
 #[tokio::test]
