@@ -155,7 +155,7 @@ func (c *Consumer) Unpin(ctx context.Context) error {
 	})
 }
 
-// ReportProblem complains about the current version, so that its rollout is taken back. That needs a [Name].
+// ReportProblem complains about the current version, so that its rollout is aborted. That needs a [Name].
 // Only the first complaint about a version counts. It never waits for the agent.
 func (c *Consumer) ReportProblem(message string) {
 	c.update(func() {

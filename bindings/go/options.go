@@ -158,7 +158,7 @@ func (o *options) check() error {
 }
 
 // Accept adds a test that each version must pass before [Consumer.State] returns it. An error or a panic refuses the
-// version: the old state stays in use, the fleet learns the reason, and a rollout is taken back.
+// version: the old state stays in use, the fleet learns the reason, and a rollout is aborted.
 //
 // old is nil at the start and on the way to an older version. [State.UnfilledFields] tells which fields are not filled.
 func Accept(test func(old, next *State) error) Option {

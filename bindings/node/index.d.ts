@@ -126,7 +126,7 @@ export interface Options {
   require?: readonly Shape<unknown, unknown>[];
   /**
    * A test that each version must pass before the program sees it. To refuse the version, throw, reject or return false:
-   * the old state stays in use, the fleet learns the reason, and a rollout is taken back.
+   * the old state stays in use, the fleet learns the reason, and a rollout is aborted.
    *
    * `previous` is undefined at the start and on the way to an older version. The test must not wait for its consumer.
    */
@@ -241,7 +241,7 @@ export class Consumer extends EventEmitter<ConsumerEvents> {
    * write back, and with `"UNAVAILABLE"` when the time is over.
    */
   waitForPosition(position: string, options?: WaitOptions): Promise<State>;
-  /** Complains about the current version, so that its rollout is taken back. That needs a name. */
+  /** Complains about the current version, so that its rollout is aborted. That needs a name. */
   reportProblem(message: string): void;
   /** Lets the consumer keep the process alive, as a timer does. */
   ref(): this;

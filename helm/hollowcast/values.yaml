@@ -73,7 +73,7 @@ reader:
   # With true, readers also pack the rows of other datasets. That needs a volume on a disk, and 64 MiB of further memory.
   packed: false
 
-  # Memory: the datasets and 192 MiB. Too little makes lookups slow, because the system drops mapped data and reads it again.
+  # Memory: 1.25 times the datasets and 256 MiB; see docs/sizing.md. Too little makes lookups slow, because the system drops mapped data and reads it again.
   # Disk: five times the datasets, if a version can replace all records.
   # No limit for the processor: it is idle between refreshes, and a refresh should be short.
   resources:

@@ -299,7 +299,7 @@ class Consumer(Tables):
         return self._consumer().last_error()
 
     def report_problem(self, message: str) -> None:
-        """Complains about the current version, so that its rollout is taken back. This needs a `name`."""
+        """Complains about the current version, so that its rollout is aborted. This needs a `name`."""
         self._consumer().report_problem(message)
         if not self._name:
             warnings.warn(f"a consumer without a name cannot report: {message}", stacklevel=2)

@@ -25,13 +25,13 @@ def pin(
     Args:
         url: As for `publish`, like `bus`, `storage_options`, `trust` and `signing_key`.
         version: A number, `"previous"` for the version before the latest release, `"latest"`, or a time such
-            as `"2026-03-04T09:00Z"`. Only a number can name a version that was taken back, which warns.
+            as `"2026-03-04T09:00Z"`. Only a number can name a version that was aborted, which warns.
         ring: Holds only this ring, such as `"canary"` or `"10%"`. Default: all consumers, which ends a rollout.
         message: Why consumers are held. Each publication warns with it.
 
     Raises:
         NotFoundError: The dataset or the version does not exist.
-        ConflictError: The version was taken back, or `"previous"` follows a rollback.
+        ConflictError: The version was aborted, or `"previous"` follows a rollback.
         InvalidError: The time is in the future.
     """
     with warning_of_notes() as notes:
@@ -59,7 +59,7 @@ def unpin(
         message: Why consumers are released; `hollowcast log` shows it.
 
     Raises:
-        ConflictError: The newest version was taken back, or has the same records as one that was.
+        ConflictError: The newest version was aborted, or has the same records as one that was.
     """
     if ring and plan:
         raise InvalidError("a single ring is released without a rollout: omit ring or plan")

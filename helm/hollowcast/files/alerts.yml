@@ -364,7 +364,7 @@ groups:
             )
         labels: { severity: warning }
         annotations:
-          summary: A version of {{ $labels.dataset }} was taken back
+          summary: A version of {{ $labels.dataset }} was aborted
           description: Consumers have the version before it, which gets old until a good version follows.
 
       # Does the rollout advance? Without a controller, only the readers know of it.

@@ -556,7 +556,7 @@ tests:
               summary: The rollout of airports is halted
               description: All rings keep their versions until somebody promotes the rollout or takes it back.
 
-  - name: a version is taken back, also if the next rollout begins at once
+  - name: a version is aborted, also if the next rollout begins at once
     interval: 1m
     input_series:
       - { series: 'hollowcast_rollout_state{dataset="airports", state="taken_back"}', values: 0+0x5 1+0x20 0+0x30 }
@@ -569,11 +569,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, dataset: airports }
             exp_annotations:
-              summary: A version of airports was taken back
+              summary: A version of airports was aborted
               description: Consumers have the version before it, which gets old until a good version follows.
           - exp_labels: { severity: warning, dataset: flags }
             exp_annotations:
-              summary: A version of flags was taken back
+              summary: A version of flags was aborted
               description: Consumers have the version before it, which gets old until a good version follows.
       - alertname: HollowcastRolloutTakenBack
         eval_time: 40m
@@ -592,7 +592,7 @@ tests:
           - { labels: '{alertname="HollowcastRolloutHalted", dataset="airports"}', value: 1 }
           - { labels: '{alertname="HollowcastRolloutTakenBack", dataset="flags"}', value: 1 }
 
-  - name: a version is taken back and a slot is dropped before the first scrape
+  - name: a version is aborted and a slot is dropped before the first scrape
     interval: 1m
     input_series:
       - { series: 'hollowcast_rollout_decisions_total{dataset="flags", decision="back"}', values: _x20 1+0x70 }

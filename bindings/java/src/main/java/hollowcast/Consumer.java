@@ -153,7 +153,7 @@ public final class Consumer implements AutoCloseable {
         request("unpin\n", NO_LIMIT, result -> follower.pinned = 0);
     }
 
-    /** Complains about the current version, so that its rollout is taken back. That needs a name. It does not wait. */
+    /** Complains about the current version, so that its rollout is aborted. That needs a name. It does not wait. */
     public void reportProblem(String message) {
         String version = Long.toString(state().version());
         follower.complain(Line.format("problem", version, Line.shortened(message)));

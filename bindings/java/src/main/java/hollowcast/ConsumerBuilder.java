@@ -182,7 +182,7 @@ public final class ConsumerBuilder {
 
     /**
      * Adds a test that each version must pass before {@link Consumer#state} returns it. An exception refuses the
-     * version: the old state stays in use, the fleet learns the message, and a rollout is taken back.
+     * version: the old state stays in use, the fleet learns the message, and a rollout is aborted.
      */
     public ConsumerBuilder accept(Consumer.Check check) {
         checks.add(Objects.requireNonNull(check));
