@@ -63,7 +63,11 @@ pub fn shared_pool() -> Result<Arc<ThreadPool>> {
 
 /// Returns the pool for work that cannot return an error. Consumers and producers have called [`start`].
 fn started_pool() -> Arc<ThreadPool> {
-    POOL.threads().unwrap_or_else(|error| panic!("{error}"))
+    let smaller = |error| {
+        tracing::warn!(%error, "the worker pool cannot grow to all cores, and keeps its size");
+        POOL.threads()
+    };
+    POOL.threads().or_else(smaller).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Threads for work that may use only some cores of the machine.

@@ -154,7 +154,8 @@ export interface Options {
   storageOptions?: Readonly<Record<string, string>>;
   /**
    * How many milliseconds {@link open} waits for a first version. Default: 30,000. If the host has an older version,
-   * this also limits the wait for the download of the current version, which never exceeds 30 seconds.
+   * this also limits the wait for the download of the current version, which never exceeds 30 seconds. Without an
+   * older version, it does not interrupt a download or its retries; use `signal` for a deadline.
    */
   wait?: number;
   /** Ends the wait of {@link open}. Afterwards, it has no effect. */

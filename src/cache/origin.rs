@@ -2,6 +2,7 @@
 //!
 //! A file in `origins/` is one line: the dataset id, a space, and the URL. An empty file with the extension `retired` marks a deleted dataset.
 
+use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::{fs, io};
 
@@ -81,6 +82,13 @@ impl StateDirectory {
         datasets.sort_by(|left, right| left.name().cmp(right.name()));
         datasets.dedup_by(|left, right| left.name() == right.name());
         datasets
+    }
+
+    /// Tells whether another dataset has taken the place of `dataset` at the URL whose hash is `url_hash`.
+    pub(super) fn is_replaced_at(&self, url_hash: &OsStr, dataset: DatasetId) -> bool {
+        let content = fs::read_to_string(self.path().join("origins").join(url_hash)).unwrap_or_default();
+        let line = content.strip_suffix('\n').and_then(|line| line.split_once(' '));
+        line.and_then(|(_, url)| parse(&content, url)).is_some_and(|current| current != dataset)
     }
 
     /// Returns the URLs at which `dataset` was last seen. Its mirrors and copies have the same id.

@@ -83,7 +83,8 @@ impl Pool {
 
     /// Returns the threads, and starts them if necessary.
     ///
-    /// After [`use_all_cores`], a larger pool replaces the current one, whose threads end when their work is done.
+    /// After [`use_all_cores`], a larger pool replaces the current one, whose threads end when their work is done. If
+    /// the larger pool cannot be started, only this call fails, so that the consumers of the process keep their pool.
     pub(super) fn threads(&self) -> Result<Arc<ThreadPool>> {
         loop {
             let (process, has_all_cores) = (process::id(), wants_all_cores());
@@ -95,7 +96,10 @@ impl Pool {
             let count = (self.count)();
             let threads = match own {
                 Some(own) if own.threads.current_num_threads() >= count => Arc::clone(&own.threads),
-                _ => Arc::new(build_pool((self.builder)(), count)?),
+                _ => {
+                    let built = build_pool((self.builder)(), count);
+                    Arc::new(built.inspect_err(|_| WANTS_ALL_CORES.store(0, Ordering::Relaxed))?)
+                }
             };
             if own.is_none() {
                 // Dropping the pool of the parent would take the locks of its threads.

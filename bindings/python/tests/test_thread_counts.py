@@ -115,3 +115,16 @@ print(consume().refresh())
     for words in ["watch", "items"], ["publish", "items", "items.csv"], ["get", "items", "7"]:
         result = run([os.environ["COMMAND_LINE"], *words], limited | {"TOKIO_WORKER_THREADS": "2"})
         assert "cannot start threads: " in result.stderr and "panicked" not in result.stderr, result
+
+
+def test_a_producer_without_enough_threads_leaves_the_consumers_working(machine):
+    program = """
+items = consume()
+try:
+    hollowcast.publish("items", [{"id": 7, "price": 2}], mode="upsert")
+except hollowcast.Error as error:
+    assert "cannot start threads" in str(error), error
+    time.sleep(0.3)
+    print(items.refresh(), len(items["Item"].find("price>0")), consume().refresh())
+"""
+    assert numbers_of(program, machine | {"MOST_THREADS": "100"}) == [1, 5000, 1]

@@ -66,11 +66,17 @@ impl StateDirectory {
     }
 
     /// Returns the sections that the readable records name. Fails if this process cannot open another file.
+    ///
+    /// No consumer starts from the record of a dataset that was deleted and created again, so that record is left out.
     pub(in crate::cache) fn recorded_sections(&self) -> Result<HashSet<SectionName>, CacheError> {
         let mut sections = HashSet::new();
         for path in self.served_state_paths()? {
             let bytes = if_usable("read", &path, fs::read(&path))?.unwrap_or_default();
-            sections.extend(ServedState::decode(&bytes).iter().flat_map(ServedState::sections));
+            if let Ok(state) = ServedState::decode(&bytes)
+                && !path.extension().is_some_and(|url_hash| self.is_replaced_at(url_hash, state.dataset))
+            {
+                sections.extend(state.sections());
+            }
         }
         Ok(sections)
     }

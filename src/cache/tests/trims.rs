@@ -69,6 +69,18 @@ fn the_recorded_and_the_previous_version_stay_without_a_process_semantics_24() {
 }
 
 #[test]
+fn the_version_of_a_dataset_that_was_created_again_is_no_longer_in_use() {
+    for (url, stays) in [(URL, false), ("memory://trims/actors", true)] {
+        let host = default_host();
+        let names = [24, 32].map(|bytes| host.add(&section(bytes, 1)));
+        record(&host, 1, names);
+        host.directory.note_dataset_at(url, DatasetId([2; 16])).unwrap();
+        churn(&host);
+        assert_eq!(names.map(|name| host.has(name)), [stays; 2], "{url}");
+    }
+}
+
+#[test]
 fn mapped_and_reserved_sections_stay_with_the_other_form_of_their_rows() {
     let host = default_host();
     let [mapped, plain, packed, also_packed, unpacked, unused] =

@@ -11,7 +11,7 @@ static OF_PROCESS: LazyLock<String> = LazyLock::new(random_host);
 /// Returns the name that the `system` gives, or a random name if a whole fleet may share the system's name, as on Cloud
 /// Run. All those hosts would otherwise have the same place in a rollout.
 pub(super) fn default_host(system: String, directory: Option<&StateDirectory>) -> String {
-    if !matches!(system.as_str(), "" | "localhost") {
+    if !matches!(system.as_str(), "" | "(none)" | "localhost" | "localhost.localdomain") {
         return system;
     }
     match directory.map(|directory| directory.keep_host_name(&OF_PROCESS)) {
@@ -52,7 +52,7 @@ mod tests {
         assert!(!folder.path().join("host").exists());
 
         fs::write(folder.path().join("host"), "localhost-00000000000000ab\n").unwrap();
-        for system in ["", "localhost"] {
+        for system in ["", "(none)", "localhost", "localhost.localdomain"] {
             for directory in [&directory, &directory.twin()] {
                 assert_eq!(default_host(system.to_owned(), Some(directory)), "localhost-00000000000000ab");
             }

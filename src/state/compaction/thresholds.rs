@@ -12,7 +12,7 @@ use crate::state::{State, Table};
 ///
 /// A table is compacted when many of its records have changed since its base was written, or when its changes are spread over many sections, steps
 /// or files. The defaults suit nearly all datasets. Whatever they are, a table with packed rows is also compacted when its changes take a quarter of
-/// the bytes of its base; a small base counts with its plain size.
+/// the bytes of its base; a small base counts with its plain size. Any table is compacted when its changes exceed both its plain base and 16 MiB.
 /// Changes are merged sooner when the process nears its limit of open files or of mappings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CompactionThresholds {
@@ -36,6 +36,9 @@ const FEW_FILES: usize = 8;
 const CHEAP_BYTES: u64 = 1 << 20;
 /// Such a compaction is due at this share of [`CompactionThresholds::files`].
 const CHEAP_SHARE: usize = 64;
+
+/// Few but large records can change by many bytes. The changes may take this much even if the base is smaller.
+const LARGE_CHANGES_BYTES: u64 = 16 << 20;
 
 /// The changes of a packed table are plain. It is compacted when they take this share of the bytes of its base.
 const PACKED_SHARE: u64 = 4;
@@ -211,6 +214,14 @@ impl Table {
             || self.applied.len() >= thresholds.steps.max(2)
             || self.files() >= files
             || self.is_cheap_merge_due(thresholds)
+            || self.have_steps_outgrown_base()
+    }
+
+    /// The first step can be the result of a compaction, so it does not count.
+    fn have_steps_outgrown_base(&self) -> bool {
+        let later = self.applied.iter().skip(1).flat_map(|step| &step.sections);
+        let bytes: u64 = later.map(|name| name.length).sum();
+        bytes > LARGE_CHANGES_BYTES && bytes > self.plain_base_bytes()
     }
 
     /// Small changes are merged after a few steps, so that many datasets fit into one process.
@@ -282,6 +293,7 @@ mod tests {
     use CompactionKind::{Base, Changes};
 
     use super::*;
+    use crate::cache::SectionName;
     use crate::state::table::AppliedStep;
     use crate::state::testing::{Items, base_of, step};
 
@@ -371,6 +383,26 @@ mod tests {
         parts.sections = vec![step.sections[0]; 9];
         table.applied = vec![Arc::new(parts)];
         assert_eq!(table.due_compaction(&CompactionThresholds { sections: 2, ..SMALL }, usize::MAX, 0), None);
+    }
+
+    #[test]
+    fn a_few_large_steps_are_compacted() {
+        let due_with_steps_of = |records, mebibytes: [u64; 3]| {
+            let mut version = zeros(records);
+            change(&mut version, |items| items.extend([(7, 1), (8, 1)]));
+            let mut table = Table::clone(&version.1.tables()[0]);
+            let step = Arc::clone(&table.applied[0]);
+            let sized = mebibytes.map(|mebibytes| {
+                let mut sized = AppliedStep::new((step.from, step.to), step.fingerprint, Vec::new());
+                sized.sections = vec![SectionName { length: mebibytes << 20, ..step.sections[0] }];
+                Arc::new(sized)
+            });
+            table.applied = sized.to_vec();
+            table.due_compaction(&CompactionThresholds::default(), usize::MAX, 0)
+        };
+        assert_eq!(due_with_steps_of(100, [99, 8, 8]), None);
+        assert_eq!(due_with_steps_of(100, [1, 8, 9]), Some(Changes));
+        assert_eq!(due_with_steps_of(10, [1, 8, 9]), Some(Base));
     }
 
     #[test]
