@@ -266,7 +266,7 @@ rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; 
 		$(if $(filter starts everyday cycle,$(or $(PARTS),starts)),cities) $(if $(filter network cycle,$(or $(PARTS),network)),versitygw) \
 		$(if $(filter service,$(or $(PARTS),service)),redis) $(if $(filter stream,$(or $(PARTS),stream)),kafka)
 	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli -p hollowcast-node -p hollowcast-python \
-		--no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services
+		--no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services,hollowcast-cli/kafka-source
 	$(TARGET_DIR)/release/hollowcast-rivals --program $(TARGET_DIR)/release/hollowcast --addon $(TARGET_DIR)/release/libhollowcast_node.$(LIBRARY_SUFFIX) \
 		--extension $(TARGET_DIR)/release/libhollowcast_python.$(LIBRARY_SUFFIX) --servers $(SERVERS) \
 		--hollow $(SERVERS)/hollow/hollow.jar --sparkey $(SERVERS)/sparkey --duckdb $(SERVERS)/duckdb \

@@ -111,8 +111,9 @@ impl Shared {
         let compact = || catch_panic(self.compact(due).boxed());
         match with_room(&self.follower, &self.reaper, compact).await {
             Ok(Some(compacted)) => {
-                self.release_idle_files(Release::NewFiles).await;
+                // A program that keeps the current state reads the old files until it is told, and would wait for the disk.
                 self.listeners.tell(|listener| listener.compacted(&compacted));
+                self.release_idle_files(Release::NewFiles).await;
                 Ok(())
             }
             Ok(None) => Ok(()),

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use hollowcast::Version;
-use hollowcast::consumer::{RefreshListener, RefreshRoute, StateChange};
+use hollowcast::consumer::{Compacted, RefreshListener, RefreshRoute, StateChange};
 use hollowcast::producer::Deltas;
 use hollowcast::schema::DeclaredType;
 use hollowcast::state::{IndexDefinition, Row, RowBuffer};
@@ -139,6 +139,28 @@ mod busy {
             let bases = site.sections().iter().filter(|path| length(path) > plain * 9 / 10).count();
             assert_eq!((events.compactions().len(), bases), (1, if is_hot { 1 } else { 2 }));
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_old_base_stays_in_memory_until_the_listeners_know_of_the_compaction() {
+        #[derive(Default)]
+        struct OldBase {
+            files: Mutex<Vec<PathBuf>>,
+            resident_when_told: Mutex<u64>,
+        }
+        impl RefreshListener for OldBase {
+            fn compacted(&self, _: &Compacted) {
+                *self.resident_when_told.lock().unwrap() = resident(&self.files.lock().unwrap());
+            }
+        }
+        let (mut site, old) = (Site::new(30_000, Deltas::Rows).await, Arc::new(OldBase::default()));
+        let builder = site.builder().types(["City"]).listener(Arc::clone(&old) as _);
+        let consumer = packed(builder.start().await.unwrap()).await;
+        *old.files.lock().unwrap() = site.sections();
+        site.change(1, 0..15_000, false).await;
+        consumer.refresh().await.unwrap();
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert!(*old.resident_when_told.lock().unwrap() > resident(&old.files.lock().unwrap()));
     }
 
     #[tokio::test(start_paused = true)]
