@@ -137,6 +137,11 @@ func TestDamagedFilesHealWithTheNextVersion(t *testing.T) {
 	} {
 		h := newHistory(t).publish(numbered(3000), "--key=id")
 		consumer := h.open()
+		// Truncating a file while the background check reads it would end the agent.
+		until(t, "the seals of the rows and the keys", func() bool {
+			seals, _ := filepath.Glob(filepath.Join(h.folder, "state", "segments", "*.seal"))
+			return len(seals) >= 2
+		})
 		paths, _ := filepath.Glob(filepath.Join(h.folder, "state", "segments", "*.seg"))
 		equal(t, len(paths) > 0, true)
 		for _, path := range paths {

@@ -116,7 +116,7 @@ class Consumer extends EventEmitter {
 
   /** @param {import("../index.js").RefreshOptions} options */
   async refresh(options = {}) {
-    return this.#request(refreshRequest(options), options.signal);
+    return this.#request(refreshRequest(options), options?.signal);
   }
 
   /** @param {number} version */

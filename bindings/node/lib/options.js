@@ -94,9 +94,11 @@ function isReverse(options) {
 
 /** @param {import("../index.js").RefreshOptions} options */
 function refreshRequest(options) {
-  if (typeof options !== "object" || options === null || options instanceof AbortSignal) {
+  if (typeof options === "number" || options instanceof AbortSignal) {
     throw new TypeError("the options must be an object such as { timeout: 1000 } or { signal }");
   }
+  // As a callback, `refresh` gets arguments that are not meant for it, such as the name of a signal.
+  if (typeof options !== "object" || options === null) return { do: "refresh", timeout: finite(Infinity) };
   check(options, { timeout: MILLISECONDS, signal: RULES.signal });
   return { do: "refresh", timeout: finite(options.timeout ?? Infinity) };
 }
