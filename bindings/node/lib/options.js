@@ -94,7 +94,7 @@ function isReverse(options) {
 
 /** @param {import("../index.js").RefreshOptions} options */
 function refreshRequest(options) {
-  if (typeof options === "number" || options instanceof AbortSignal) {
+  if (options instanceof AbortSignal) {
     throw new TypeError("the options must be an object such as { timeout: 1000 } or { signal }");
   }
   // As a callback, `refresh` gets arguments that are not meant for it, such as the name of a signal.

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { chmodSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Dataset, movies, run } from "./fixture.mjs";
 
 const canMount = await run("unshare", ["-rm", "mount", "-t", "tmpfs", "none", "/tmp"]).then(() => true, () => false);
@@ -79,7 +80,10 @@ for (const [name, damage] of Object.entries(damages)) {
     const indexes = [{ name: "titles", type: "Movie", fields: ["title"] }];
     const consumer = await dataset.open({ stateDirectory, indexes, require: [{ name: "Movie" }] });
     const [previous, segments] = [consumer.state, join(stateDirectory, "segments")];
-    readdirSync(segments).filter((file) => file.endsWith(".seg")).forEach((file) => damage(join(segments, file)));
+    const named = (extension) => readdirSync(segments).filter((file) => file.endsWith(extension));
+    // Truncating a file while the background check reads it would end this process.
+    while (named(".seal").length < named(".seg").length) await sleep(10);
+    named(".seg").forEach((file) => damage(join(segments, file)));
     await movies(dataset, "one", 2001);
     assert.deepEqual([consumer.state.version, [...consumer.state.index("titles").find("one")].length], [2, 2001]);
     const changes = () => [...consumer.state.changesSince(previous, "Movie")].map(({ key }) => key);

@@ -30,8 +30,8 @@ for (const [way, options, expected] of [
 test("bad options of refresh are refused", async (t) => {
   const consumer = await (await movies(new Dataset(t), "one")).open();
   const signal = new AbortController().signal;
-  for (const options of [1000, signal, { timeout: -1 }, { timeout: NaN }, { timeout: "1" }, { wait: 1 }]) {
+  for (const options of [signal, { timeout: -1 }, { timeout: NaN }, { timeout: "1" }, { wait: 1 }]) {
     await assert.rejects(consumer.refresh(options), { name: "TypeError", message: /timeout/ });
   }
-  for (const argument of [null, "SIGHUP"]) assert.equal((await consumer.refresh(argument)).version, 1);
+  for (const argument of [null, 7, "SIGHUP"]) assert.equal((await consumer.refresh(argument)).version, 1);
 });
