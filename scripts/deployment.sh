@@ -117,7 +117,7 @@ check_chart() {
     local parts=(--values "$chart/ci/parts-values.yaml")
     refuses "reader.config.part is missing" "${minimal[@]}" --set reader.kind=StatefulSet
     refuses "needs reader.kind=StatefulSet" "${parts[@]}" --set reader.kind=Deployment
-    refuses "reader.canary has no parts" "${parts[@]}" --set reader.canary.replicas=1
+    refuses "reader.canary cannot be partitioned" "${parts[@]}" --set reader.canary.replicas=1
     refuses "producer.config.parts is below" "${parts[@]}" --set producer.config.parts=2
     refuses "/reader/config/part/count" "${parts[@]}" --set reader.config.part.count=3
     refuses "reader.replicas is missing" "${parts[@]}" --set reader.replicas=null

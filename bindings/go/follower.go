@@ -177,7 +177,7 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 			(line.Word(1) != partialTypes || !f.options.hasPart) {
 			reason := "it needs the feature " + strings.Join(line.From(1), " ") + ", which this release of the Go reader lacks"
 			if line.Word(1) == partialTypes {
-				reason = "it has only a part of a type, but the program has not asked for one"
+				reason = "it has only one partition of a type, but the program has asked for the whole type"
 			}
 			connection.send(lines.Format("refuse", reason))
 			return

@@ -35,7 +35,7 @@ type ForeignKeyError struct {
 }
 
 func (e *ForeignKeyError) Error() string {
-	return fmt.Sprintf("the key belongs to part %d/%d of %s, but this consumer holds part %d/%d",
+	return fmt.Sprintf("the key belongs to partition %d/%d of %s, but this consumer holds partition %d/%d",
 		e.Part, e.Count, e.Type, e.Held, e.Count)
 }
 
@@ -52,7 +52,7 @@ func (t *Table) Part() (index, count int) {
 // and [ErrNotFound] for a nil table.
 func (t *Table) PartOf(count int, key ...any) (int, error) {
 	if count < 1 || count > mostParts || count&(count-1) != 0 {
-		return 0, &failure{ErrInvalid, fmt.Sprintf("expected a power of two up to %d parts, found %d", mostParts, count)}
+		return 0, &failure{ErrInvalid, fmt.Sprintf("expected a power of two up to %d partitions, found %d", mostParts, count)}
 	}
 	if t == nil {
 		return 0, &failure{ErrNotFound, "the version has no such type, or it is not loaded"}

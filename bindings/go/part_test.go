@@ -99,7 +99,7 @@ func answers(t *testing.T, table *hollowcast.Table, key any, prices map[int]int6
 	var foreign *hollowcast.ForeignKeyError
 	equal(t, errors.As(err, &foreign) && !errors.Is(err, hollowcast.ErrNotFound), true)
 	equal(t, *foreign, hollowcast.ForeignKeyError{Type: table.Name(), Part: owner, Held: index, Count: count})
-	contains(t, err, fmt.Sprintf("belongs to part %d/%d", owner, count))
+	contains(t, err, fmt.Sprintf("belongs to partition %d/%d", owner, count))
 	contains(t, panicOf(func() { table.Get(key) }), err.Error())
 	contains(t, panicOf(func() { _ = maps.Collect(hollowcast.GetMany(table, []any{key})) }), err.Error())
 }
@@ -132,7 +132,7 @@ func TestTheSampleOfAPart(t *testing.T) {
 		equal(t, sale.Field("took").Int(), took)
 	}
 	_, _, err := sales.Lookup(3)
-	contains(t, err, "belongs to part 0/2 of Sale")
+	contains(t, err, "belongs to partition 0/2 of Sale")
 	misfit, _ := sales.PartOf(64, uint64(1<<63))
 	equal(t, misfit, 25) // What the C library of xxHash gives for no bytes and this seed.
 	equal(t, hollowcast.Allocations(func() { _, _, _ = sales.Lookup(4) }), 0)

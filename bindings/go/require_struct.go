@@ -53,7 +53,7 @@ func (c structCheck) plan(p *plan, place string) error {
 	case p.element != nil:
 		return c.plan(p.element, place)
 	case p.isQuoted && !p.stored.isStringInJSON() && !jsonfields.IsMarshaler(jsonfields.Pointee(p.typ)):
-		return fmt.Errorf("%s is stored as %s, not as a text; remove the option string from the field's tag",
+		return fmt.Errorf("%s is stored as %s, not as a string; remove the option string from the field's tag",
 			place, p.stored.name)
 	case p.isQuoted || c.seen[typePair{p.stored, p.typ}]:
 		return nil

@@ -30,7 +30,7 @@ use fields::Fields;
 /// | `index(a, b)`, `unique(a, b)`, `sorted(a, b)` | the struct | An index of several fields, named `Item::A_B`. |
 ///
 /// Most attributes of serde apply. Those that convert a value, such as `with` and `try_from`, do not, and cause a
-/// warning. `docs/reference/libraries.md` has a table of all.
+/// warning. `docs/reference/rust.md` lists them all.
 #[proc_macro_derive(Record, attributes(hollowcast, serde))]
 pub fn derive_record(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input).and_then(expand).unwrap_or_else(Error::into_compile_error).into()

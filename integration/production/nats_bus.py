@@ -46,7 +46,7 @@ def is_healthy() -> bool:
 
 
 class NatsBus:
-    refusal = "refuses the login"
+    refusal = "refuses the credentials"
 
     def __init__(self, site: Site) -> None:
         self.site = site

@@ -204,7 +204,7 @@ impl SpaceMetric {
     #[must_use]
     pub fn new(metrics: &Metrics) -> Self {
         let help =
-            "Space that the next version needs beside those in use, while the disk lacks it. Otherwise 0.";
+            "Space that the next version needs in addition to the versions in use, while the disk lacks it. Otherwise 0.";
         Self(metrics.gauge("hollowcast_state_directory_needed_bytes", &["dataset"], help))
     }
 

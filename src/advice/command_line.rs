@@ -40,7 +40,7 @@ impl<T: Into<String>> From<T> for Words {
 
 fn words(advice: &Advice) -> Words {
     match advice {
-        Advice::AcceptBreak => "accept a break (`--accept-break`)".into(),
+        Advice::AcceptBreak => "accept a breaking change (`--accept-break`)".into(),
         Advice::AddKey(name) => format!("publish all records with --drop-type {name} and --key").into(),
         Advice::Adopt => "run `hollowcast sign URL --adopt`".into(),
         Advice::AllowEmpty => "allow empty types (`--allow-empty`)".into(),

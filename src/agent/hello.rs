@@ -38,7 +38,7 @@ impl Hello {
         let Some(first) = next(input, output).await else { return Ok(None) };
         if !first.starts_with(&["hello".to_owned(), FORMAT.to_owned()]) {
             return Err(invalid(format!(
-                "this agent expects `hello {FORMAT}`, but the reader began with `{}`; use the program hollowcast of the reader's release",
+                "this agent expects `hello {FORMAT}`, but the client library began with `{}`; use the hollowcast CLI of the library's release",
                 first.join(" ")
             )));
         }
@@ -89,7 +89,7 @@ impl Hello {
                 ("needs", [feature, ..]) if FEATURES.contains(&feature.as_str()) => {}
                 ("needs", features) => {
                     return Err(invalid(format!(
-                        "the reader needs the feature `{}`, which this agent lacks; use the program hollowcast of the reader's release",
+                        "the client library needs the feature `{}`, which this agent lacks; use the hollowcast CLI of the library's release",
                         features.join(" ")
                     )));
                 }

@@ -291,7 +291,7 @@ fn failure_line(verb: &str, error: &Error) -> String {
         ErrorKind::Cancelled | ErrorKind::Internal => "internal",
     };
     let hint =
-        if is_shortage(error) { "; the reader's mappings of old versions may hold the space" } else { "" };
+        if is_shortage(error) { "; the program's mappings of old versions may hold the space" } else { "" };
     // Readers compare the code, so it never changes.
     let code = match error.downcast_ref() {
         Some(CacheError::NoDefaultPath) => "no-state-directory",

@@ -110,7 +110,7 @@ impl StateSetting {
             "directory_mode" => (
                 Name::DirectoryMode,
                 mode(text, 0o700, 0o7777),
-                "expected an octal mode that gives the owner all rights, such as 0770",
+                "expected an octal mode that gives the owner all permissions, such as 0770",
             ),
             "file_mode" => (
                 Name::FileMode,

@@ -61,7 +61,7 @@ impl CollectionError {
             DynamicValue::Bool(_) => "a bool",
             DynamicValue::Int(_) | DynamicValue::UInt(_) => "an integer",
             DynamicValue::Float32(_) | DynamicValue::Float64(_) => "a float",
-            DynamicValue::Text(_) => "a text",
+            DynamicValue::Text(_) => "a string",
             DynamicValue::Data(_) => "data",
             DynamicValue::Enum(_) => "an enum value",
             DynamicValue::Struct(_) => "a struct",

@@ -25,7 +25,7 @@ pub enum ConsumerError {
         known: String,
     },
     /// A part was chosen, but no type to hold in part.
-    #[error("part {part} was chosen without a type; name the types that are to be held in part")]
+    #[error("partition {part} was chosen without a type; name the types to partition")]
     NoPartialType {
         /// The part.
         part: Part,
@@ -52,7 +52,7 @@ pub enum ConsumerError {
     },
     /// The process died twice while it loaded a version, or soon after it showed it.
     #[error(
-        "this program avoids version {version}, because it died twice while loading it or within a minute of showing it; publish a corrected version, or update the program; if the version was not the cause, see docs/fleet.md"
+        "this program avoids version {version}, because it died twice while loading it or within a minute of serving it; publish a corrected version, or update the program; if the version was not the cause, see docs/fleet.md"
     )]
     Fatal {
         /// The version.

@@ -51,7 +51,7 @@ impl Journal {
         }
         let version = std::mem::take(&mut self.on_probation);
         if !version.is_none() && self.add_death(version) >= FATAL_DEATHS {
-            let message = "the process died twice within a minute of showing it".to_owned();
+            let message = "the process died twice within a minute of serving it".to_owned();
             self.note(Trouble { version, kind: TroubleKind::Died, message }, None);
         }
         self

@@ -54,7 +54,7 @@ pub fn missing_parts<'r>(reports: impl IntoIterator<Item = &'r Report>, entry: &
         let missing: Vec<_> = (0..count).filter(is_missing).map(|index| index.to_string()).collect();
         (!missing.is_empty()).then(|| {
             format!(
-                "in ring {}, no consumer named {name} holds part {} of {count}, so the ring cannot notice bad records there",
+                "in ring {}, no consumer named {name} holds partition {} of {count}, so the ring cannot notice bad records there",
                 ring_label(ring),
                 missing.join(", ")
             )

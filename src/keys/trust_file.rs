@@ -64,7 +64,7 @@ fn parse_table(table: &DeTable<'_>) -> Result<Option<Trusted>, String> {
     for (name, value) in table {
         let (name, value): (&str, _) = (name.get_ref(), value.get_ref());
         match name {
-            "id" => id = Some(parse_id(value).ok_or("id must be a text of 32 hexadecimal digits")?),
+            "id" => id = Some(parse_id(value).ok_or("id must be a string of 32 hexadecimal digits")?),
             "min_entry" => {
                 let number = value
                     .as_integer()

@@ -128,7 +128,7 @@ pub enum BlobError {
     #[error(transparent)]
     Open(#[from] OpenError),
     /// A section cannot be cut down to a part.
-    #[error("a section cannot be narrowed to a part: {0}")]
+    #[error("a section cannot be narrowed to a partition: {0}")]
     Narrow(#[from] NarrowError),
     /// The changes do not fit the state.
     #[error(transparent)]

@@ -81,9 +81,9 @@ pub enum LoadError {
     },
     /// The manifest has no fingerprint for the part.
     #[error(
-        "part {part} of version {version} cannot be verified, because the version allows {}; the owner of the dataset must publish a \
+        "partition {part} of version {version} cannot be verified, because the version allows {}; the owner of the dataset must publish a \
          version with `parts` set to {} or more, and end any pin of this one (see docs/parts.md)",
-        if *allowed > 1 { format!("at most {allowed} parts") } else { "no parts".to_owned() },
+        if *allowed > 1 { format!("at most {allowed} partitions") } else { "no partitions".to_owned() },
         part.count()
     )]
     NoPartSums {

@@ -71,7 +71,7 @@ impl Plan {
         let is_valid = |(at, name): (usize, &String)| is_name(name) && !checks[..at].contains(name);
         if checks.len() > LIMIT || !checks.iter().enumerate().all(is_valid) {
             let message = format!(
-                "the checks {checks:?} are invalid: expected at most {LIMIT} different ones, each {NAME}"
+                "the rollout gates {checks:?} are invalid: expected at most {LIMIT} different gates, each {NAME}"
             );
             return Err(Error::new(ErrorKind::Invalid, message));
         }

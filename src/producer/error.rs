@@ -104,7 +104,7 @@ pub enum ProducerError {
         source: crate::Error,
     },
     /// An incremental cycle cannot be a break.
-    #[error("{reason}; publish all records in a full cycle that accepts a break")]
+    #[error("{reason}; publish all records in a full cycle that accepts a breaking change")]
     BreakByChanges {
         /// The reason for the break.
         reason: String,
@@ -210,7 +210,7 @@ impl Classify for ProducerError {
             }
             Self::Duplicate { .. } => Message::new(self.to_string()).into_data(),
             Self::TooManyParts { parts, types, most } => {
-                let facts = format!("a manifest has no room for {parts} parts of each of {types} types; ");
+                let facts = format!("a manifest has no room for {parts} partitions of each of {types} types; ");
                 Message::new(facts) + Advice::Parts(*most) + ", or move some types to another dataset"
             }
             Self::Break { reason } => {

@@ -49,7 +49,7 @@ impl LossWarning {
         let demand = Box::pin(Demand::read(&dataset)).await;
         let readers = demand.describe(&lost).map(|readers| format!("; {readers}")).unwrap_or_default();
         if !emptied.is_empty() {
-            warn(&format!("version {version} no longer fills {}{readers}", some_names(&emptied)));
+            warn(&format!("version {version} no longer populates {}{readers}", some_names(&emptied)));
         } else if demand.may_include(&lost) {
             // A break or a dropped type was asked for, so only its readers are worth a warning.
             let names: Vec<_> = lost.names().into_iter().map(|name| escaped(name).into_owned()).collect();

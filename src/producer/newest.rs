@@ -237,7 +237,7 @@ async fn unreadable(
     if !settings.break_if_unreadable {
         return Err(unreadable.into());
     }
-    tracing::warn!(error = %unreadable, "the next version will be a break");
+    tracing::warn!(error = %unreadable, "the next version will be a breaking change");
     let manifest = match loader.manifest(entry.dataset, &reference).await {
         Err(error) if error.is_loss() => None,
         manifest => Some(Arc::new(manifest?)),

@@ -37,7 +37,7 @@ impl Producer {
     pub(super) fn list_unfilled(&self, unfilled: &FieldsByType, tags: &mut Tags) {
         if !UNFILLED.write(unfilled, tags) && !UNFILLED.write(&unfilled.iter().collect(), tags) {
             (self.settings.warn)(
-                "the version has no room for its list of unfilled fields, so consumers cannot warn of them; pass fewer tags",
+                "the version has no room for its list of fields that are no longer populated, so consumers cannot warn of them; pass fewer tags",
             );
         }
         if self.settings.declares_fields && tags.len() < MAX_TAGS {

@@ -126,7 +126,7 @@ impl Kind {
             }
             Shape::Enum(_) if shape.is_plain_text() => Ok(Self::Text),
             _ => Err(expected(
-                "a number, a text, a bool or an enum without data",
+                "a number, a string, a bool or an enum without data",
                 format_args!("{}; filter the records of `State::all`", shape.name()),
             )),
         }

@@ -220,7 +220,7 @@ impl Controller {
     async fn ask(&self, name: &str, trial: Trial<'_>) -> (String, Verdict) {
         let verdict = match self.checks.get(name) {
             None => Verdict::Wait(
-                "the controller has no check of this name; add it to its configuration".to_owned(),
+                "the controller has no rollout gate of this name; add it to its configuration".to_owned(),
             ),
             Some(check) => {
                 let verdict = self.in_time(check.judge(&trial)).await;

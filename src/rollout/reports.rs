@@ -35,7 +35,7 @@ impl Reports<'_> {
     pub(super) fn delay(&self) -> Option<Verdict> {
         let (names, version) = (names(self.awaited())?, self.rollout.version.version);
         Some(Verdict::Wait(format!(
-            "version {version} has not reached {names}; look for a stopped mirror, a pace or a pin, or skip the ring with `hollowcast rollout promote`"
+            "version {version} has not reached {names}; look for a stopped mirror, a minimum refresh interval or a pin, or skip the ring with `hollowcast rollout promote`"
         )))
     }
 
@@ -94,7 +94,7 @@ impl Reports<'_> {
                 format!("ring {ring} is pinned to version {}; unpin it, {or_skip}", target.version())
             }
             0 => {
-                "no consumer reports; a consumer needs a name and the right to write below fleet/, and HOLLOWCAST_FLEET if it reads a mirror or the controller has that variable".to_owned()
+                "no consumer reports; a consumer needs a name and permission to write below fleet/, and HOLLOWCAST_FLEET if it reads a mirror or the controller has that variable".to_owned()
             }
             _ if self.of_ring().any(|member| member.report.version == version) => format!(
                 "ring {ring} serves another version {version}, from a lost history or a copy of the dataset; move its consumers to this URL"

@@ -77,14 +77,14 @@ pub(super) fn void(annotation: annotation::Reader<'_>, place: &str) -> Result<()
 pub(super) fn text(annotation: annotation::Reader<'_>, place: &str) -> Result<String, SchemaError> {
     match value_of(annotation, place)? {
         value::Text(text) => text.and_then(|text| Ok(text.to_string()?)).map_err(malformed(place)),
-        _ => Err(wrong_value(annotation, place, "without a text")),
+        _ => Err(wrong_value(annotation, place, "without a string")),
     }
 }
 
 /// Reads an annotation whose value is a list of texts.
 pub(super) fn texts(annotation: annotation::Reader<'_>, place: &str) -> Result<Vec<String>, SchemaError> {
     let value::List(list) = value_of(annotation, place)? else {
-        return Err(wrong_value(annotation, place, "without a list of texts"));
+        return Err(wrong_value(annotation, place, "without a list of strings"));
     };
     let list = list.get_as::<text_list::Reader<'_>>().map_err(malformed(place))?;
     limits::at_most(limits::KEY_FIELDS, list.len() as usize, "key fields", || place.into())?;

@@ -38,7 +38,7 @@ pub(super) fn resolve(
             refuse("its elements are not structs; use `$set`, or make it a list of structs")
         }
         (CollectionDeclaration::Set, Type::Float32 | Type::Float64) => {
-            refuse("floating-point numbers have no exact equality; use integers or texts, or a plain list")
+            refuse("floating-point numbers have no exact equality; use integers or strings, or a plain list")
         }
         (CollectionDeclaration::Set, Type::Void) => {
             refuse("all Void elements are equal; use elements with a value")

@@ -44,7 +44,7 @@ pub(super) fn problem_of(schema: &Schema, structure: StructIndex, path: &FieldPa
         FieldKind::Group(_) => Some("it is a group; name its fields that make up the key"),
         FieldKind::Slot { value_type, .. } => match value_type {
             Type::Float32 | Type::Float64 => {
-                Some("floating-point numbers have no exact equality; use an integer or a text")
+                Some("floating-point numbers have no exact equality; use an integer or a string")
             }
             Type::Void => Some("a Void is the same in every record; use a field with a value"),
             Type::List(_) => Some("it is a list; use a field with one value"),

@@ -145,7 +145,7 @@ impl Message<'_> {
         if bytes.pop() != Some(0) {
             return Err("a text does not end with a zero byte".into());
         }
-        String::from_utf8(bytes).map(Literal::Text).map_err(|_| "a text is not valid UTF-8".into())
+        String::from_utf8(bytes).map(Literal::Text).map_err(|_| "a string is not valid UTF-8".into())
     }
 
     fn bytes(&self, at: usize) -> Result<Vec<u8>, Problem> {

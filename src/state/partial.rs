@@ -19,7 +19,7 @@ use crate::wire::KeyPlan;
 /// if let Some(products) = state.part("Product") {
 ///     match products.get_bytes(&42u64.to_le_bytes()) {
 ///         Ok(product) => println!("found: {}", product.is_some()),
-///         Err(foreign) => println!("ask a consumer of part {}", foreign.part()),
+///         Err(foreign) => println!("ask a consumer of partition {}", foreign.part()),
 ///     }
 /// }
 /// # Ok(())
@@ -130,7 +130,7 @@ impl Table {
 /// The error for a key that another part has, if the record exists at all.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "this key of type {type_name} belongs to part {part}, but only part {held} is held here; ask a consumer of part {part}"
+    "this key of type {type_name} belongs to partition {part}, but only partition {held} is loaded; ask a consumer of partition {part}"
 )]
 pub struct ForeignKey {
     type_name: Arc<str>,

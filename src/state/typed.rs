@@ -237,7 +237,7 @@ pub enum TableMismatch {
     },
     /// The state has only one part of the type.
     #[error(
-        "only part {part} of type {type_name} is held here, but this needs all of its records; read it as a part, or load the whole type"
+        "only partition {part} of type {type_name} is loaded, but this needs all of its records; read it as a partition, or load the whole type"
     )]
     Partial {
         /// The requested type.

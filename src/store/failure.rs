@@ -29,7 +29,7 @@ pub enum Failure {
     Transient,
 }
 
-const DENIED: &str = "permission denied; `hollowcast check` names the rights to grant";
+const DENIED: &str = "permission denied; `hollowcast check` names the permissions to grant";
 const FOLDER_DENIED: &str = "permission denied; grant access or use another folder";
 const READ_ONLY: &str = "the file system is read-only; use another folder";
 const NO_HARD_LINKS: &str = "this file system does not support hard links, which writers need in order to commit \
@@ -241,7 +241,7 @@ impl Failure {
             401 => Some(Self::Refused(CREDENTIALS)),
             403 => Some(Self::Refused(DENIED)),
             402 => Some(Self::Refused("the store asks for payment; check the billing of the account")),
-            407 => Some(Self::Refused("the proxy asks for a login; add it to the URL of the proxy")),
+            407 => Some(Self::Refused("the proxy asks for credentials; add them to the URL of the proxy")),
             400 | 404..=406 | 411 | 413..=415 | 417 | 422 | 426 | 428 | 431 | 451 | 501 | 505 => {
                 Some(Self::Refused(
                     "the store does not accept the request; check the endpoint, the region and the options",

@@ -28,7 +28,7 @@ impl Proxy {
     pub(super) fn chosen_by(rules: &Matcher, url: &str) -> Option<Self> {
         let chosen = rules.intercept(&url.parse().ok()?)?;
         if has_unencoded_login() {
-            return Some(Self("whose login needs percent-encoding".to_owned()));
+            return Some(Self("whose credentials need percent-encoding".to_owned()));
         }
         let proxy = chosen.uri();
         // The authority would keep the end of a password that contains an @.

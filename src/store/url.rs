@@ -107,7 +107,7 @@ fn on_web(text: &OsStr) -> Result<Place, &'static str> {
     let url = url.ok_or("expected the name of a host after ://, and perhaps a port")?;
     if !url.username().is_empty() || url.password().is_some() || url.query().or(url.fragment()).is_some() {
         return Err(
-            "the URL of a mirror cannot have a login, ? or #; name a file with a token in HOLLOWCAST_BEARER_TOKEN_FILE",
+            "the URL of a mirror cannot have credentials, ? or #; name a file with a token in HOLLOWCAST_BEARER_TOKEN_FILE",
         );
     }
     let path = ObjectPath::from_url_path(url.path()).map_err(|_| "a path cannot have empty parts")?;

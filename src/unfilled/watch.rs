@@ -144,7 +144,7 @@ impl Watched {
         let dataset = self.dataset.as_ref().filter(|_| !news.is_empty())?;
         let them = if news.len() == 1 { "it" } else { "them" };
         Some(format!(
-            "{dataset}: version {} does not fill {}, so this program reads {them} as null, 0 or another default; \
+            "{dataset}: version {} does not populate {}, so this program reads {them} as null, 0 or another default; \
              stop reading {them}, or restore {them} in the producer",
             served.version,
             news.join(", ")

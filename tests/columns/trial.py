@@ -69,7 +69,7 @@ class Trial:
     def add(self, version: Version, outcome: Outcome) -> None:
         """Notes a new version, whose writer must have warned of just its new losses."""
         lost, self.said = version.unfilled & self.newest.filled, outcome.said
-        warnings = "\n".join(line for line in self.said.splitlines() if "no longer fills" in line)
+        warnings = "\n".join(line for line in self.said.splitlines() if "no longer populates" in line)
         warned = fields_mentioned(warnings, version.fields) - self.newest.unfilled if lost else set()
         self.expect(
             warned == lost and bool(warnings) == bool(lost), f"loses {sorted(lost)}, and says: {self.said}"

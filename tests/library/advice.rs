@@ -21,7 +21,7 @@ fn advice_is_worded_inside_other_errors_and_facts_stay() {
     assert_eq!(
         outer.to_string(),
         format!(
-            "{facts} file --schema is empty: pass --schema; accept a break (`--accept-break`) to continue without it"
+            "{facts} file --schema is empty: pass --schema; accept a breaking change (`--accept-break`) to continue without it"
         )
     );
     assert_eq!(outer.message().advice().collect::<Vec<_>>(), [&Advice::Schema, &Advice::AcceptBreak]);

@@ -39,7 +39,7 @@ pub enum KafkaError {
     },
     /// The brokers refuse the login.
     #[error(
-        "Kafka refused the login: {cause}; check the user and password or the token, and `sasl.mechanism`"
+        "Kafka refused the credentials: {cause}; check the user and password or the token, and `sasl.mechanism`"
     )]
     Login {
         /// The broker and its answer.
@@ -55,7 +55,7 @@ pub enum KafkaError {
     },
     /// The brokers forbid an operation.
     #[error(
-        "Kafka refused the request: {cause}; producers need the rights to write and describe the topic {topic}, consumers those to read and describe it"
+        "Kafka refused the request: {cause}; producers need permission to write and describe the topic {topic}, and consumers to read and describe it"
     )]
     Refused {
         /// Name of the topic.

@@ -76,7 +76,7 @@ fn explained(error: &str, tls_first: bool) -> String {
     let error = error.split_once("; tls_").map_or(error, |(error, _)| error);
     let has = |part: &str| error.contains(part);
     if has(LOGIN_REFUSED) {
-        "the server refuses the login; pass a valid one in the URL, or in NATS_CREDS, NATS_NKEY, NATS_TOKEN, or NATS_USER and NATS_PASSWORD".to_owned()
+        "the server refuses the credentials; pass valid credentials in the URL, or in NATS_CREDS, NATS_NKEY, NATS_TOKEN, or NATS_USER and NATS_PASSWORD".to_owned()
     } else if error == TIMED_OUT {
         format!("{error}{}", handshake_hint(tls_first))
     } else if has("UnknownIssuer") {

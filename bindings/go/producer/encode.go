@@ -27,7 +27,7 @@ type output struct {
 	depth int
 }
 
-var errNoUTF8 = errors.New("a text is not valid UTF-8; use []byte for other bytes")
+var errNoUTF8 = errors.New("a string is not valid UTF-8; use []byte for other bytes")
 
 func (out *output) add(text string) { out.bytes = append(out.bytes, text...) }
 

@@ -262,8 +262,8 @@ func TestMistakesAreNamed(t *testing.T) {
 	loop := &ring{}
 	loop.Next = loop
 	for part, option := range map[string]producer.Option{
-		"record 2 of Item: sku: a text is not valid UTF-8": producer.All([]item{teapot, {SKU: "\xff"}}),
-		"Value: a text is not valid UTF-8":                 producer.All([]with[any]{{Value: []string{"\xff"}}}),
+		"record 2 of Item: sku: a string is not valid UTF-8": producer.All([]item{teapot, {SKU: "\xff"}}),
+		"Value: a string is not valid UTF-8":                 producer.All([]with[any]{{Value: []string{"\xff"}}}),
 		"not valid UTF-8":                                  producer.All([]with[map[string]int]{{Value: map[string]int{"\xff": 1}}}),
 		"two records with the key":                         producer.All([]item{teapot, teapot}),
 		"Item:1":                                           producer.Delete[item]([]int{1}),

@@ -166,7 +166,7 @@ func (c *cycle) run(ctx context.Context, url string, arguments []string) ([]byte
 	case ctx.Err() != nil:
 		return nil, "", ctx.Err()
 	case command.Process == nil:
-		return nil, "", fmt.Errorf("cannot start the program: %w", launch.Explain(command, err))
+		return nil, "", fmt.Errorf("cannot start the hollowcast CLI: %w", launch.Explain(command, err))
 	case status == launch.LoaderStatus:
 		return nil, "", fmt.Errorf("%s exists but cannot run: %s; %s (%w)", command.Path, text, launch.LoaderAdvice, err)
 	default:

@@ -32,7 +32,7 @@ func (t *table) scalarShape(typ reflect.Type, at place) (shape, error) {
 	if err != nil {
 		return shape{}, err
 	} else if t.cycle.hasOldProgram {
-		t.warn(at, "is not stored as a single value of its type, because the program hollowcast is older than this library; upgrade it")
+		t.warn(at, "is not stored as a single value of its type, because the hollowcast CLI is older than this library; upgrade it")
 		return shape{}, nil
 	}
 	if t.unmarshaler != nil && stored.typ == "" && at.label == "" && !writesText(typ, at) {

@@ -29,7 +29,7 @@ function textOf(thrown) {
   try {
     return String(thrown?.message || thrown);
   } catch {
-    return "an error without a text";
+    return "an error without a message";
   }
 }
 

@@ -42,7 +42,7 @@ fn get<R>(table: &Table, key: &[u8], look_up: impl FnOnce(&[u8]) -> Option<R>) -
     Ok(found)
 }
 
-/// Returns the one of `count` parts that has a key.
+/// Returns which of `count` partitions has a key.
 pub(crate) fn part_of<'c>(
     env: Env<'c>,
     schema: &Schema,

@@ -29,7 +29,7 @@ function check(states, prices) {
         ];
         for (const lookup of lookups) {
           if (owner === index) assert.equal(lookup(), price);
-          else assert.throws(lookup, { code: "FOREIGN_KEY", message: new RegExp(`part ${owner}/4`) });
+          else assert.throws(lookup, { code: "FOREIGN_KEY", message: new RegExp(`partition ${owner}/4`) });
         }
       }
       return [...table].map(({ id, price }) => [id, price]);
@@ -59,7 +59,7 @@ test("each key is answered by exactly one part", async (t) => {
 
   const whole = consumers[0].state.table("Whole");
   assert.equal(whole.partOf(7, 4), consumers[0].state.table("ById").partOf(7));
-  assert.throws(() => whole.partOf(7), /number of parts/);
+  assert.throws(() => whole.partOf(7), /number of partitions/);
   assert.throws(() => whole.partOf(7, 3), /must be 1, 2, 4/);
   assert.throws(() => whole.partOf("seven", 4), TypeError);
   await assert.rejects(dataset.open({ part: [0, 4] }), /part must be/);

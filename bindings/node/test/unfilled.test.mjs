@@ -17,7 +17,7 @@ async function grown(t) {
 test("shapes, fields and indexes name what a rollback leaves unfilled", async (t) => {
   const { dataset } = await grown(t);
   const warnings = [];
-  const listener = ({ message }) => message.includes("does not fill") && warnings.push(message);
+  const listener = ({ message }) => message.includes("does not populate") && warnings.push(message);
   process.on("warning", listener);
   t.after(() => process.off("warning", listener));
   const consumer = await dataset.open({
@@ -34,8 +34,8 @@ test("shapes, fields and indexes name what a rollback leaves unfilled", async (t
   assert.match(metricsText(consumer), /^hollowcast_dataset_unfilled_fields{.*} 4$/m);
   consumer.field("Item", "title");
   await until("two warnings", () => warnings.length === 2);
-  assert.match(warnings[0], /version 3 does not fill Item.Size.cm, Item.quota, Item.rank, Item.size,/);
-  assert.match(warnings[1], /version 3 does not fill Item.title,/);
+  assert.match(warnings[0], /version 3 does not populate Item.Size.cm, Item.quota, Item.rank, Item.size,/);
+  assert.match(warnings[1], /version 3 does not populate Item.title,/);
   await consumer.pin(2);
   assert.deepEqual(consumer.status().unfilledFields, []);
 });

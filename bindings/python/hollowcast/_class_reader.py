@@ -240,7 +240,7 @@ class _ObjectReader:
                 with contextlib.suppress(TypeError):
                     if not LIMITS[name](value, bound):
                         raise Misfit(
-                            f"{self._class.__name__}.{member.attribute}: the version does not fill it, and "
+                            f"{self._class.__name__}.{member.attribute}: the version does not populate it, and "
                             f"{value!r} breaks the limit {name}={bound}; relax that limit"
                         )
         return object()

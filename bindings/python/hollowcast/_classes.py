@@ -284,7 +284,7 @@ class _Hints:
             return hint
         if self.is_validated:
             return self._validated(annotation)
-        advice = "choose one of the Python types in docs/reference/libraries.md"
+        advice = "choose one of the Python types in docs/reference/python.md"
         raise InvalidError(f"{self.place} has the type {annotation!r}, which cannot be stored: {advice}")
 
     def _converted(self, annotation: Any) -> Hint | None:

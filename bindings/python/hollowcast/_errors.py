@@ -34,10 +34,10 @@ class UntrustedError(Error):
 
 
 class ForeignKeyError(Error):
-    """A key belongs to a part that the consumer does not hold. This is no `KeyError`: its record may exist."""
+    """A key belongs to a partition that the consumer does not hold. This is no `KeyError`: its record may exist."""
 
     part: tuple[int, int]
-    """The part that has the key, such as `(5, 16)`."""
+    """The partition that has the key, such as `(5, 16)`."""
 
 
 _KINDS: dict[str, type[Error]] = {

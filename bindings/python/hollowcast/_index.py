@@ -46,7 +46,7 @@ def definition_of(index: str | IndexDefinition) -> IndexDefinition:
     if isinstance(index, IndexDefinition):
         return index
     if not isinstance(index, str):
-        raise TypeError(f"indexes: expected a text or an IndexDefinition, found {index!r}")
+        raise TypeError(f"indexes: expected a string or an IndexDefinition, found {index!r}")
     type_name, dot, field = index.partition(".")
     if not dot:
         raise InvalidError(f"expected an index such as Airport.city, found {index}")
@@ -96,7 +96,7 @@ class Index(Generic[R]):
     def starting_with(
         self, key: IndexKey = (), *, reverse: bool = False, limit: int | None = None
     ) -> list[R]:
-        """As `find` on a sorted index, but in order, and a text in the last value is a prefix. `()` finds all."""
+        """As `find` on a sorted index, but in order, and a string in the last value is a prefix. `()` finds all."""
         return self._search(("starting_with", key, (), reverse, limit))
 
     def range(

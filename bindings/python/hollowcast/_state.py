@@ -55,7 +55,7 @@ class Tables(ABC):
         return Index(name, self._read)
 
     def part_of(self, type_name: str, key: GivenKey, count: int) -> tuple[int, int]:
-        """Returns the one of `count` parts that has a key in this version. The type need not be loaded."""
+        """Returns which of `count` partitions has a key in this version. The type need not be loaded."""
         return Table(type_name, self._read, self._get).part_of(key, count)
 
 

@@ -97,7 +97,7 @@ class Table(_Rows[R]):
 
     @property
     def part(self) -> tuple[int, int] | None:
-        """The part that the table holds, such as `(3, 16)`; `None` if it is whole."""
+        """The partition that the table holds, such as `(3, 16)`; `None` if it is whole."""
         return self._read().part(self.name)
 
     def part_of(self, key: GivenKey, count: int | None = None) -> tuple[int, int]:
@@ -109,10 +109,10 @@ class Table(_Rows[R]):
         """
         if count is None:
             if self.part is None:
-                raise InvalidError(f"{self.name} is whole: pass the number of parts, as in part_of(key, 16)")
+                raise InvalidError(f"{self.name} is whole: pass the number of partitions, as in part_of(key, 16)")
             count = self.part[1]
         if not 0 <= count < 2**32:
-            raise InvalidError(f"the number of parts must be a power of two up to 64, found {count}")
+            raise InvalidError(f"the number of partitions must be a power of two up to 64, found {count}")
         return self._read().part_of(self.name, key, count), count
 
     @overload
@@ -269,7 +269,7 @@ def selection_of(
 
 def describe_size(state: _native.State, name: str) -> str:
     part = state.part(name)
-    return f"{state.count(name, ()):,} records" + (f" in part {part[0]}/{part[1]}" if part else "")
+    return f"{state.count(name, ()):,} records" + (f" in partition {part[0]}/{part[1]}" if part else "")
 
 
 def _search(filters: tuple[str, ...], select: Names, sort: Names, limit: int | None) -> dict[str, Any]:

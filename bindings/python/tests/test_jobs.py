@@ -270,7 +270,7 @@ def test_executors_get_the_trust_file_but_not_the_key(signed_items, monkeypatch)
 
 def test_a_job_with_fewer_parts_warns():
     hollowcast.publish("items", GOOD, key="id", parts=8)
-    with pytest.warns(hollowcast.NoteWarning, match="version 2 allows no parts instead of 8"):
+    with pytest.warns(hollowcast.NoteWarning, match="version 2 allows no partitions instead of 8"):
         hollowcast.spark.publish("items", GOOD, parts=1)
 
 

@@ -39,7 +39,7 @@ def check_lookups(table, key, price):
         return
     own = next(iter(table))
     for lookup in (table.__getitem__, table.get, table.__contains__, lambda key: table.get_many([own, key])):
-        with pytest.raises(hollowcast.ForeignKeyError, match=f"part {owner[0]}/4") as raised:
+        with pytest.raises(hollowcast.ForeignKeyError, match=f"partition {owner[0]}/4") as raised:
             lookup(key)
         assert not isinstance(raised.value, LookupError)
         assert raised.value.part == pickle.loads(pickle.dumps(raised.value)).part == owner
@@ -70,8 +70,8 @@ def test_each_key_is_answered_by_exactly_one_part(publish_prices):
     publish_prices(prices)
     consumers = open_parts(indexes="ById.price")
     check_parts(consumers, prices)
-    assert "records in part 3/4" in repr(consumers[3])
-    assert "records in part 3/4" in repr(consumers[3]["ById"])
+    assert "records in partition 3/4" in repr(consumers[3])
+    assert "records in partition 3/4" in repr(consumers[3]["ById"])
 
     changes = [consumer.changes(timeout=60) for consumer in consumers]
     prices = {id: -1 if id < 20 else id for id in range(10, 310)}
@@ -99,9 +99,9 @@ def test_a_version_or_a_pin_with_fewer_parts_is_a_warning():
     items = pa.table({"id": [1, 2]})
     hollowcast.publish("items", items, key="id")
     hollowcast.publish("items", items, parts=8)
-    with pytest.warns(match="version 3 allows only 2 parts instead of 8"):
+    with pytest.warns(match="version 3 allows only 2 partitions instead of 8"):
         hollowcast.publish("items", items, parts=2)
-    with pytest.warns(match="version 1 allows no parts instead of 2"):
+    with pytest.warns(match="version 1 allows no partitions instead of 2"):
         hollowcast.pin("items", 1)
 
 
@@ -112,8 +112,8 @@ def test_a_version_or_a_pin_with_fewer_parts_is_a_warning():
         ({"partial_types": "ById"}, "together"),
         ({"part": "0/4", "partial_types": "ById"}, "an index and a count"),
         ({"part": (-1, 4), "partial_types": "ById"}, "an index and a count"),
-        ({"part": (0, 3), "partial_types": "ById"}, "number of parts"),
-        ({"part": (4, 4), "partial_types": "ById"}, "no part 4 of 4"),
+        ({"part": (0, 3), "partial_types": "ById"}, "number of partitions"),
+        ({"part": (4, 4), "partial_types": "ById"}, "no partition 4 of 4"),
         ({"part": (0, 8), "partial_types": "ById"}, "parts"),
         ({"part": (0, 4), "partial_types": "Typo"}, "Typo"),
     ],
@@ -132,7 +132,7 @@ def test_wrong_keys_and_counts_are_named(publish_prices):
         with pytest.raises(TypeError, match="no key of ById"):
             lookup("one")
     for count in (-1, 0, 3, 128):
-        with pytest.raises(hollowcast.InvalidError, match="number of parts must be"):
+        with pytest.raises(hollowcast.InvalidError, match="number of partitions must be"):
             table.part_of(1, count)
-    with pytest.raises(hollowcast.InvalidError, match="number of parts"):
+    with pytest.raises(hollowcast.InvalidError, match="number of partitions"):
         consumer["Whole"].part_of(1)

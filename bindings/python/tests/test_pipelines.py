@@ -160,7 +160,7 @@ def test_the_dataset_keeps_the_form_of_deltas(publish_items):
 
 def test_the_dataset_keeps_the_number_of_parts(publish_items):
     assert [publish_items(1, parts=parts).version for parts in [None, 4, 4, None]] == [1, 2, 2, 2]
-    with pytest.warns(NoteWarning, match="version 3 allows no parts"):
+    with pytest.warns(NoteWarning, match="version 3 allows no partitions"):
         assert publish_items(1, parts=1).version == 3
     with pytest.raises(InvalidError, match="32 or 64, found 5"):
         publish_items(1, parts=5)

@@ -23,9 +23,9 @@ def test_require_and_indexes_name_what_a_rollback_leaves_unfilled(caplog):
         assert items.status().unfilled_fields == ["Item.Size.cm", "Item.rank", "Item.size"]
         assert 'hollowcast_dataset_unfilled_fields{dataset="items"} 3' in hollowcast.Metrics(items).text()
     deadline = time.monotonic() + 40
-    while "does not fill" not in caplog.text and time.monotonic() < deadline:
+    while "does not populate" not in caplog.text and time.monotonic() < deadline:
         time.sleep(0.02)
-    assert caplog.text.count("version 3 does not fill Item.Size.cm, Item.rank, Item.size, so this") == 1
+    assert caplog.text.count("version 3 does not populate Item.Size.cm, Item.rank, Item.size, so this") == 1
 
 
 def test_select_names_its_fields():

@@ -14,7 +14,7 @@ use crate::command_line::CommandLine;
   hollowcast man > hollowcast.1
   hollowcast man --out ~/.local/share/man/man1")]
 pub struct ManPage {
-    /// Write a page for the program and for each command to this folder: hollowcast.1, hollowcast-get.1 and so on
+    /// Write a main page and a page for each command to this folder: hollowcast.1, hollowcast-get.1 and so on
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }

@@ -133,7 +133,7 @@ impl Serve {
         let part = configuration.held_part().map_err(|error| Usage(error.to_string()))?;
         if is_check {
             let part =
-                part.map(|part| format!("holds part {part} of {}\n", configuration.part.types.join(", ")));
+                part.map(|part| format!("holds partition {part} of {}\n", configuration.part.types.join(", ")));
             print((summary(&configuration)? + &part.unwrap_or_default()).as_bytes())?;
         } else {
             configuration.serve(bus).await?;
@@ -190,7 +190,7 @@ fn summary(configuration: &ServeSettings) -> Result<String, Usage> {
         (None, None) => "without a token".to_owned(),
         (Some(_), None) => "with a token".to_owned(),
         (None, Some(count)) => format!("with named tokens ({count})"),
-        (Some(_), Some(count)) => format!("with named tokens ({count}) and one that has all rights"),
+        (Some(_), Some(count)) => format!("with named tokens ({count}) and a token that has all permissions"),
     };
     let scheme = if access.tls.certificate.is_some() { "https" } else { "http" };
     let trust = configuration.trust_file().map_err(|error| Usage(error.to_string()))?;

@@ -278,7 +278,7 @@ fn after_a_version_of_another_program_the_values_tell_whether_a_field_is_lost() 
     items(&sandbox, ITEM, r#"{"id":1}"#, &[]).fails(3, &["Item.price"]);
     sandbox.publish("3.jsonl", PRICED.replace("19.5", "0").as_str(), &[]).succeeds();
     let warnings = items(&sandbox, ITEM, r#"{"id":1}"#, &[]).succeeds().stderr;
-    assert!(warnings.contains("no longer fills Item.price"), "{warnings}");
+    assert!(warnings.contains("no longer populates Item.price"), "{warnings}");
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn a_rollback_lists_the_fields_that_came_later() {
     let sandbox = published();
     assert_eq!(quota(&sandbox), json!({"name": "Item.quota", "filled": true, "readers": []}));
     let warnings = sandbox.run("rollback", &["1"]).succeeds().stderr;
-    assert!(warnings.contains("warning: version 3 no longer fills Item.quota (it reads as 0)"), "{warnings}");
+    assert!(warnings.contains("warning: version 3 no longer populates Item.quota (it reads as 0)"), "{warnings}");
     assert_eq!(quota(&sandbox)["filled"], false);
     assert_eq!(publish(&sandbox, "", r#"{"id":2}"#, &[]).succeeds().stderr, "");
 
@@ -72,7 +72,7 @@ fn consumers_that_name_no_field_are_listed_apart() {
     let named = "these programs do not say what they read: audit";
     publish(&sandbox, "", r#"{"id":1}"#, &[]).fails(3, &[named]);
     let warnings = sandbox.run("pin", &["1"]).succeeds().stderr;
-    assert!(warnings.contains(&format!("version 1 does not fill Item.quota; {named}")), "{warnings}");
+    assert!(warnings.contains(&format!("version 1 does not populate Item.quota; {named}")), "{warnings}");
 }
 
 #[cfg(feature = "services")]
@@ -100,11 +100,11 @@ fn the_reader_of_an_index_is_named_everywhere() {
     let notes = sandbox.run("status", &["--json"]).json()["notes"].to_string();
     assert!(notes.contains(named), "{notes}");
 
-    service.logs("version 3 does not fill Item.quota");
+    service.logs("version 3 does not populate Item.quota");
     service.answers(&format!("/api/{name}"), r#""unfilled_fields":["Item.quota"]"#);
     service.answers("/api", &format!(r#""unfilled_fields":{{"{name}":["Item.quota"]}}"#));
     service.measures(&format!(r#"hollowcast_dataset_unfilled_fields{{dataset="{name}"}} 1"#));
-    assert_eq!(service.log().matches("does not fill").count(), 1);
+    assert_eq!(service.log().matches("does not populate").count(), 1);
 }
 
 #[test]

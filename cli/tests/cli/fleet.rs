@@ -66,7 +66,7 @@ async fn a_ring_that_lacks_a_part_gets_a_warning() {
     let builder = builder.name("shop").host("edge").ring("canary").part(0, 2, ["Airport"]);
     let _consumer = builder.start().await.unwrap();
     assert_eq!(first_listed(&mut sandbox.command("fleet"), 2)["host"], "edge (part 0/2)");
-    let warning = "in ring canary, no consumer named shop holds part 1 of 2";
+    let warning = "in ring canary, no consumer named shop holds partition 1 of 2";
     assert!(sandbox.run("fleet", &[]).succeeds().stderr.contains(warning));
     sandbox.publish("3.csv", "icao\nEDDF\nEGLL\n", &["--plan", "canary:1h,100%"]).succeeds();
     assert!(sandbox.run("rollout status", &[]).succeeds().stdout.contains(warning));
@@ -96,7 +96,7 @@ async fn the_pods_of_a_stateful_set_hold_the_parts_together() {
     second.leave().await;
     let _of_another_set = pod("us-reader-11", 1).await;
     let warnings = lists(&sandbox, &["a (part 0/2)", "a (part 1/2)"]);
-    for warning in ["named eu-reader-* holds part 1 of 2", "named us-reader-* holds part 0 of 2"] {
+    for warning in ["named eu-reader-* holds partition 1 of 2", "named us-reader-* holds partition 0 of 2"] {
         assert!(warnings.contains(warning), "{warnings}");
     }
 }

@@ -69,7 +69,7 @@ fn a_wrong_lookup_is_explained() {
         ("--containing net>10.0.0.1", "FIRST,LAST=VALUE"),
         ("--containing net=null", "FIRST,LAST=VALUE"),
         ("--containing net=10.0.0", "expected an IPv4 or IPv6 address"),
-        ("--containing start=10.0.0.1", "start has the type ip; expected a network or a text"),
+        ("--containing start=10.0.0.1", "start has the type ip; expected a network or a string"),
         ("--containing low=1", "two fields"),
         ("--containing low,hihg=1", "did you mean high?"),
         ("--containing low,high=x", "expected an integer"),
@@ -347,7 +347,7 @@ mod served {
             ("interval = ['airports/Route/a:exclusive']", &[][..], "FIRST+LAST"),
             ("prefix_ignore_case = ['airports/Route/a+b']", &[][..], "one field with a prefix"),
             ("ignore_case = ['airport/Route/name']", &[][..], "indexes.ignore_case"),
-            ("interval = ['airports/Route/net']", &part[..], "is held in part"),
+            ("interval = ['airports/Route/net']", &part[..], "is partitioned"),
         ] {
             let config = sandbox.file("serve.toml", format!("[indexes]\n{line}\n")).display().to_string();
             sandbox.run("serve", &[&["--check", "--config", &config], rest].concat()).fails(2, &[error]);

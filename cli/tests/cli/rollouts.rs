@@ -184,10 +184,10 @@ fn wrong_checks_are_refused_at_the_start() {
     let sandbox = Sandbox::new();
     for (setting, error) in [
         ("plan = 'canary'", "line 2: rollout.plan"),
-        ("plan = '100%:1h'\nchecks = ['errors']", "there is no check errors"),
-        ("prometheus = [{ name = 'a', url = 'http://a', query = 'up' }]", "check a: set `max`"),
-        ("webhook = [{ name = 'reports', url = 'http://a' }]", "two checks are called reports"),
-        ("webhook = [{ name = 'a', url = 'a:80' }]", "check a: expected a `url`"),
+        ("plan = '100%:1h'\nchecks = ['errors']", "there is no rollout gate errors"),
+        ("prometheus = [{ name = 'a', url = 'http://a', query = 'up' }]", "gate a: set `max`"),
+        ("webhook = [{ name = 'reports', url = 'http://a' }]", "two rollout gates are called reports"),
+        ("webhook = [{ name = 'a', url = 'a:80' }]", "gate a: expected a `url`"),
         ("webhook = [{ name = 'a', url = 'http://a', token_file = 'lost' }]", "lost: cannot be read"),
     ] {
         let file = sandbox.file("rollout.toml", format!("[rollout]\n{setting}"));

@@ -147,7 +147,7 @@ fn each_state_of_a_rollout_is_named() {
     let controller = Service::spawn(&sandbox, "controller", &mut sandbox.command("rollout run"));
     until(|| {
         let text = finds(&sandbox, &[], &["rolling_out"], 10).to_string();
-        text.contains("check reports").then_some(()).ok_or(text)
+        text.contains("gate reports").then_some(()).ok_or(text)
     });
     drop(controller);
     sandbox.run("rollout halt", &["--message=slow"]).succeeds();

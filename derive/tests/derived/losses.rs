@@ -52,7 +52,7 @@ async fn a_loss_is_accepted_once_and_the_next_one_is_refused() -> Result<()> {
     let publish = || fixture.publish().producer(|producer| warnings.of(producer));
     publish().all(&items([HOME])).await?;
     publish().allow_missing().all(&items([Floor { floor: 2 }])).await?;
-    assert_eq!(warnings.take(), ["version 2 no longer fills Item.Value.zip (it reads as 0)"]);
+    assert_eq!(warnings.take(), ["version 2 no longer populates Item.Value.zip (it reads as 0)"]);
     assert_delta(publish().all(&items([Floor { floor: 3 }])).await);
     assert_eq!((unfilled(&fixture).await?, warnings.take()), (vec!["Item.Value.zip".to_owned()], vec![]));
     assert_refused(publish().all(&items([Nothing {}])).await, &["fields: Item.value.floor would read as 0;"]);

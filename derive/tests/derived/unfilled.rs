@@ -77,7 +77,7 @@ async fn a_reader_is_warned_once_of_the_fields_of_its_struct_semantics_38() -> R
     let logged = warnings();
     assert_eq!(logged.len(), 1, "{logged:?}");
     assert!(
-        logged[0].contains("version 3 does not fill Flag.Size.cm, Flag.regions, Flag.size,"),
+        logged[0].contains("version 3 does not populate Flag.Size.cm, Flag.regions, Flag.size,"),
         "{logged:?}"
     );
 

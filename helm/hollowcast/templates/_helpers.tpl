@@ -33,13 +33,13 @@
 {{- $part := .Values.reader.config.part | default dict -}}
 {{- if eq .Values.reader.kind "StatefulSet" -}}
 {{- if not (and $part.count $part.types) -}}
-{{- $problems = append $problems "reader.config.part is missing: readers in a StatefulSet hold one part each, so set its count and its types" -}}
+{{- $problems = append $problems "reader.config.part is missing: readers in a StatefulSet hold one partition each, so set its count and its types" -}}
 {{- end -}}
 {{- if (.Values.reader.canary).replicas -}}
-{{- $problems = append $problems "reader.canary has no parts: remove it, and install a second release with reader.config.ring=canary" -}}
+{{- $problems = append $problems "reader.canary cannot be partitioned: remove it, and install a second release with reader.config.ring=canary" -}}
 {{- end -}}
 {{- else if or $part.count $part.types -}}
-{{- $problems = append $problems "reader.config.part needs reader.kind=StatefulSet, in which each pod has the number of its part" -}}
+{{- $problems = append $problems "reader.config.part needs reader.kind=StatefulSet, in which each pod has the number of its partition" -}}
 {{- end -}}
 {{- $allowed := and .Values.producer.enabled .Values.producer.config.parts -}}
 {{- if and $allowed (gt (int $part.count) (int $allowed)) -}}

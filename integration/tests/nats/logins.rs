@@ -20,8 +20,8 @@ fn a_refused_token_replaces_the_earlier_cause() {
         let mut client = Client::open(&format!("nats://secret@{}", server.address()))?;
         client.reports("Connection refused").await?;
         server.process.restart().await?;
-        client.reports("refuses the login").await?;
-        client.cannot_announce("refuses the login").await?;
+        client.reports("refuses the credentials").await?;
+        client.cannot_announce("refuses the credentials").await?;
         server.reload("authorization { token: secret }").await?;
         client.connects().await
     });
@@ -38,7 +38,7 @@ fn a_rotated_nkey_needs_no_restart() {
         let mut client = Client::open(&format!("{}?nkey={}", server.url(), file.path().display()))?;
         client.announce(1).await?;
         server.reload(&allowing(&new)).await?;
-        client.reports("refuses the login").await?;
+        client.reports("refuses the credentials").await?;
         fs::write(&file, "SUsecret")?;
         client.reports("the seed is damaged").await?;
         fs::write(&file, new.seed()?)?;
@@ -83,7 +83,7 @@ fn expired_credentials_are_replaced_without_a_restart() {
         };
         issue(1)?;
         let mut client = Client::open(&format!("{}?credentials={}", server.url(), file.display()))?;
-        client.cannot_announce("refuses the login").await?;
+        client.cannot_announce("refuses the credentials").await?;
         issue(0)?;
         client.connects().await?;
         client.announce(1).await

@@ -62,7 +62,7 @@ impl Access {
             self.clients.iter().filter(|grant| names.contains(&grant.name)).cloned().collect();
         if grants.is_empty() {
             return Err(denied(format!(
-                "the certificate has no rights; add one of its DNS names or URIs {names:?} to `[access]` of nodes and proxies"
+                "the certificate has no permissions; add one of its DNS names or URIs {names:?} to `[access]` of nodes and proxies"
             )));
         }
         Ok(Caller::Client(grants))

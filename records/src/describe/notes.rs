@@ -70,7 +70,7 @@ pub async fn of_pinned_fields(dataset: &Dataset, entry: &LogEntry, ring: &str) -
     let names: Vec<_> = missing.names().into_iter().map(|name| escaped(name).into_owned()).collect();
     let readers =
         demand.describe(&missing).filter(|_| missing.has_fields() && demand.may_include(&missing))?;
-    Some(format!("warning: version {version} does not fill {}; {readers}", some_names(&names)))
+    Some(format!("warning: version {version} does not populate {}; {readers}", some_names(&names)))
 }
 
 /// Warns if consumers of a part cannot follow a publication. Programs with a log get this from the producer.

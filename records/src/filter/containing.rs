@@ -67,9 +67,9 @@ impl Containing {
                         condition: asked.clone(),
                         value_type: path.type_name(),
                         expected: format!(
-                            "fields of the type ip, because texts are not in the order of addresses: run \
+                            "fields of the type ip, because strings are not in the order of addresses: run \
                              `hollowcast publish DATASET FILE --column {first}=ip --column {last}=ip`, \
-                             or put the value in double quotes to compare texts"
+                             or put the value in double quotes to compare strings"
                         ),
                     })
                 }
@@ -128,7 +128,7 @@ impl Enclosure {
         };
         if path.value_type() != Type::Text || label == Some(Logical::Ip) {
             return Err(misfit(
-                "a network or a text, or two fields as in FIRST,LAST=VALUE; prefixes of digits need a column of the type Text",
+                "a network or a string, or two fields as in FIRST,LAST=VALUE; prefixes of digits need a column of the type Text",
             ));
         }
         let address = || address::parse_ip(text).ok_or_else(|| misfit("an IPv4 or IPv6 address"));

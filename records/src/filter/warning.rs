@@ -163,7 +163,7 @@ impl<'s> Question<'s> {
     fn or_quotes(&self, problem: String) -> String {
         match self.value.contains(' ') {
             true => problem,
-            false => format!("{problem}, or write \"{}\" in double quotes to compare texts", self.value),
+            false => format!("{problem}, or write \"{}\" in double quotes to compare strings", self.value),
         }
     }
 }

@@ -419,7 +419,7 @@ impl Publisher {
             Ok(Some(newest)) => self.refuse_fed(newest).map(|()| Some(Arc::clone(newest))),
             Err(error) if self.options.accept_break && error.is_loss() => {
                 (self.notice)(&format!(
-                    "the newest version cannot be read: {error}\naccepting a break: publishing without it"
+                    "the newest version cannot be read: {error}\naccepting a breaking change: publishing without it"
                 ));
                 Ok(None)
             }

@@ -172,7 +172,7 @@ impl Checks {
     /// Returns a warning if one of the checks can check nothing in a version with `schema`.
     #[must_use]
     pub fn idle_warning(&self, schema: &Schema) -> Option<Message> {
-        let facts = "warning: the check for dangling references checks nothing, because the schema declares no reference; declare one with ";
+        let facts = "warning: the rule against dangling references checks nothing, because the schema declares no reference; declare one with ";
         (self.no_dangling && !has_references(schema)).then(|| Message::new(facts) + Term::ReferenceOption)
     }
 }

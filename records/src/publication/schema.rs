@@ -59,7 +59,7 @@ impl SchemaSearch<'_> {
         match self.extend(known, &shapes).map_err(|error| remarks.explain(error)) {
             Err(error) if may_break && is_mismatch(&error) => {
                 self.tell(error.message());
-                self.tell("accepting a break: inferring a new schema from the files alone");
+                self.tell("accepting a breaking change: inferring a new schema from the files alone");
                 self.extend(None, &shapes)
             }
             schema => schema,

@@ -20,10 +20,10 @@ pub struct StoreRights(Arc<Mutex<Option<String>>>);
 impl StoreRights {
     /// Tries the rights until they are proven, or until the handle is dropped.
     pub fn try_on(&self, dataset: &Dataset) -> AbortOnDropHandle<()> {
-        *self.0.lock() = Some(format!("the rights on {dataset} are being tried"));
+        *self.0.lock() = Some(format!("the permissions on {dataset} are being tested"));
         tasks::spawn("store rights", (self.clone(), dataset.clone()), |(rights, dataset)| {
             Box::pin(async move {
-                let mut outage = Outage::new("trying the rights on the store", dataset);
+                let mut outage = Outage::new("testing the permissions on the store", dataset);
                 while let Err(error) = attempt(dataset).await {
                     match &mut *rights.0.lock() {
                         Some(obstacle) => *obstacle = error.to_string(),

@@ -29,7 +29,7 @@ impl Diagnosis {
                 );
             }
             for unmet in demand.unmet(version, &filled) {
-                let text = format!("{unmet}, which version {version} does not fill");
+                let text = format!("{unmet}, which version {version} does not populate");
                 self.note("unfilled_field", text, self.command("schema --readers"));
             }
         }

@@ -77,7 +77,7 @@ impl Diagnosis {
             let objection = assessment.verdicts.iter().find_map(|(check, verdict)| match verdict {
                 Verdict::Proceed => None,
                 Verdict::Wait(why) | Verdict::Halt(why) | Verdict::Back(why) => {
-                    Some(format!("check {check}: {why}"))
+                    Some(format!("gate {check}: {why}"))
                 }
             });
             let is_overdue = assessment.watched > rollout.stage().wait.saturating_add(OVERDUE)

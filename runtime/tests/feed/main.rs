@@ -132,7 +132,7 @@ impl Running {
     /// Waits until the feed is not ready, and returns the reason.
     async fn obstacle(&self) -> String {
         let lasting =
-            || self.health.obstacles().into_iter().find(|reason| !reason.ends_with("are being tried"));
+            || self.health.obstacles().into_iter().find(|reason| !reason.ends_with("are being tested"));
         until(|| lasting().is_some()).await;
         lasting().unwrap()
     }

@@ -60,7 +60,7 @@ pub(super) struct TypePlace {
     responses(
         (status = 200, description = "The record.", body = Object, example = json!({"icao": "EDDF", "name": "Frankfurt Airport", "elevation_ft": 364})),
         (status = 304, description = "The client has the record of this version already."),
-        (status = 421, description = "The key belongs to a part that this service does not hold.", body = ForeignKeyAnswer, headers(("Hollowcast-Part" = String, description = "The part to ask, such as 5/16."))),
+        (status = 421, description = "The key belongs to a partition that this service does not hold.", body = ForeignKeyAnswer, headers(("Hollowcast-Part" = String, description = "The partition to ask, such as 5/16."))),
         (status = 409, description = "A pin or a stopped rollout keeps the write of `at_least` from this service."),
         Errors,
     ),
@@ -185,7 +185,7 @@ pub(super) fn describe_warnings(description: &mut OpenApi) {
     responses(
         (status = 200, description = "The records.", body = Vec<Option<Object>>, example = json!([{"icao": "EDDF"}, {"icao": "KJFK"}, null])),
         (status = 413, description = "The list or the answer is too large."),
-        (status = 421, description = "Some keys belong to parts that this service does not hold.", body = ForeignKeyAnswer, headers(("Hollowcast-Part" = String, description = "The part to ask, such as 5/16."))),
+        (status = 421, description = "Some keys belong to partitions that this service does not hold.", body = ForeignKeyAnswer, headers(("Hollowcast-Part" = String, description = "The partition to ask, such as 5/16."))),
         (status = 409, description = "A pin or a stopped rollout keeps the write of `at_least` from this service."),
         Errors,
     ),

@@ -28,7 +28,7 @@ pub(crate) struct Reloader {
 
 impl Reloader {
     pub(crate) fn new(metrics: &Metrics) -> Self {
-        let help = "1 while the changed file of `http.token_file`, `http.tokens_file` or `http.tls` cannot be used. The last good one stays in use, so a removed token still works.";
+        let help = "1 while the changed file of `http.token_file`, `http.tokens_file` or `http.tls` cannot be used. The last valid file stays in use, so a removed token still works.";
         Self { failing: metrics.gauge("hollowcast_http_reload_failing", &["setting"], help) }
     }
 

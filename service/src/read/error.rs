@@ -58,7 +58,7 @@ pub enum ReadError {
     },
     /// A key belongs to a part that this service does not hold.
     #[error(
-        "in version {version}, {} of {type_name} belongs to part {part}, and this service holds part {held}: ask a service with part {part}",
+        "in version {version}, {} of {type_name} belongs to partition {part}, and this service holds partition {held}: ask a service with partition {part}",
         if parts.len() > 1 { "a key" } else { "this key" }
     )]
     #[non_exhaustive]
@@ -109,7 +109,7 @@ pub enum ReadError {
     TooManyWaits,
     /// The token of the request has the right `read` to the dataset, but not `history`.
     #[error(
-        "this token reads only the current version of {dataset}: other versions, differences and the fleet need the right `history`"
+        "this token reads only the current version of {dataset}: other versions, differences and the fleet need the permission `history`"
     )]
     OnlyCurrent {
         /// The name of the dataset.

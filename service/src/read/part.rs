@@ -49,6 +49,6 @@ pub(super) fn refuse_foreign<'k>(
 pub(super) fn refuse_partial(name: &str, part: Option<Part>, what: &str) -> Result<(), ReadError> {
     let Some(part) = part else { return Ok(()) };
     Err(ReadError::OnlyPart(format!(
-        "this service holds only part {part} of {name}, and {what} needs the whole type: ask a service without a part, or use the command line"
+        "this service holds only partition {part} of {name}, and {what} needs the whole type: ask a service that holds the whole type, or use the command line"
     )))
 }

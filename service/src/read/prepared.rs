@@ -75,7 +75,7 @@ impl Prepared {
     fn unknown_type(&self, name: &str) -> ReadError {
         if self.state.schema().find_type(name).is_some() {
             return ReadError::OnlyPart(format!(
-                "this service holds a part of {name}, but version {} allows fewer parts: ask a service without a part",
+                "this service holds a partition of {name}, but version {} allows fewer partitions: ask a service that holds the whole type",
                 self.version()
             ));
         }

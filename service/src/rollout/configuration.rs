@@ -106,7 +106,7 @@ impl RolloutConfiguration {
             Policy::Plan(plan) if self.checks.is_empty() => format!("rolls out by {plan} without checks\n"),
             Policy::Plan(plan) => format!("rolls out by {plan}, checked by {}\n", self.checks.join(", ")),
         };
-        self.names().fold(policy, |text, name| format!("{text}has the check {name}\n"))
+        self.names().fold(policy, |text, name| format!("{text}has the rollout gate {name}\n"))
     }
 
     fn names(&self) -> impl Iterator<Item = &str> {
@@ -120,12 +120,12 @@ impl RolloutConfiguration {
         if let Some(name) = self.names().find(|name| !known.insert(name)) {
             return Err(ConfigurationError::new(
                 "rollout",
-                format!("two checks are called {name}: rename one"),
+                format!("two rollout gates are called {name}: rename one of them"),
             ));
         }
         if let Some(name) = self.checks.iter().find(|name| !known.contains(name.as_str())) {
             return Err(refuse(format!(
-                "there is no check {name}: add it to rollout.prometheus or rollout.webhook"
+                "there is no rollout gate {name}: add it to rollout.prometheus or rollout.webhook"
             )));
         }
         match &self.plan {
@@ -133,7 +133,7 @@ impl RolloutConfiguration {
                 plan.clone().with_checks(&self.checks).map(drop).map_err(|error| refuse(error.to_string()))
             }
             Policy::Unchanged if self.checks != [Plan::REPORTS] => {
-                Err(refuse("these are the checks of rollout.plan, which is empty: set it too".to_owned()))
+                Err(refuse("these are the gates of rollout.plan, which is empty: set it too".to_owned()))
             }
             _ => Ok(()),
         }

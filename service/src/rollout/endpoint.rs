@@ -39,7 +39,7 @@ impl Endpoint {
         token_file: Option<PathBuf>,
         headers: &Headers,
     ) -> Result<Self, ConfigurationError> {
-        let refuse = |reason: &str| ConfigurationError::new(format_args!("check {check}"), reason);
+        let refuse = |reason: &str| ConfigurationError::new(format_args!("gate {check}"), reason);
         let url = Url::parse(url).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
         let url =
             url.ok_or_else(|| refuse("expected a `url` such as http://HOST:PORT or https://HOST/PATH"))?;
@@ -65,7 +65,7 @@ impl Endpoint {
         if endpoint.headers.contains_key(AUTHORIZATION) && (has_token || !endpoint.url.username().is_empty())
         {
             return Err(refuse(
-                "the header Authorization would replace the token or the login: remove one of them",
+                "the header Authorization would replace the token or the password: remove one of them",
             ));
         }
         if !has_token && endpoint.user.is_some() {
@@ -134,7 +134,7 @@ impl Endpoint {
         }
         let mut logged = self.logged.lock().unwrap_or_else(PoisonError::into_inner);
         if *logged != failure {
-            tracing::warn!("check {}: {failure}", self.check);
+            tracing::warn!("gate {}: {failure}", self.check);
             *logged = failure.clone();
         }
         let words = failure.split_whitespace().map(|word| {

@@ -16,7 +16,7 @@ pub(super) struct Headers(Option<toml::Value>);
 impl Headers {
     /// Validates the headers of `check`, and replaces each value that has a variable.
     pub(super) fn load(&self, check: &str) -> Result<HeaderMap, ConfigurationError> {
-        let refuse = |reason: &str| ConfigurationError::new(format_args!("check {check}"), reason);
+        let refuse = |reason: &str| ConfigurationError::new(format_args!("gate {check}"), reason);
         let malformed =
             || refuse(r#"expected `headers` with valid names, such as { X-Scope-OrgID = "shop" }"#);
         let mut headers = HeaderMap::new();

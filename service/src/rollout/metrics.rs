@@ -52,7 +52,7 @@ impl RolloutMetrics {
             ),
             held_versions: gauge(
                 "hollowcast_rollout_held_versions",
-                "Versions that cannot be deleted because a ring is held.",
+                "Versions that cannot be deleted because a ring still serves an older version.",
             ),
             overdue: gauge(
                 "hollowcast_rollout_overdue_seconds",
@@ -61,7 +61,7 @@ impl RolloutMetrics {
             check_waiting: metrics.gauge(
                 "hollowcast_rollout_check_waiting",
                 &["dataset", "check"],
-                "1 while a check says to wait. `hollowcast rollout status` has the reason.",
+                "1 while a rollout gate says to wait. `hollowcast rollout status` has the reason.",
             ),
             decisions: metrics.counter(
                 "hollowcast_rollout_decisions_total",

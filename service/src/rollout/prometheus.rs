@@ -43,7 +43,7 @@ impl PrometheusCheck {
         let limits = min.unwrap_or(f64::NEG_INFINITY)..=max.unwrap_or(f64::INFINITY);
         if min.or(max).is_none() || limits.is_empty() {
             let reason = "set `max`, `min`, or both, with `min` not above `max`";
-            return Err(ConfigurationError::new(format_args!("check {name}"), reason));
+            return Err(ConfigurationError::new(format_args!("gate {name}"), reason));
         }
         // Thanos and VictoriaMetrics take options in the query string.
         let (base, options) = url.split_at(url.find('?').unwrap_or(url.len()));

@@ -44,7 +44,7 @@ impl Gauges {
             newest: gauge("hollowcast_dataset_newest_version", "The newest published version."),
             target: gauge(
                 "hollowcast_dataset_target_version",
-                "The version that this service should have. If it stays at another one, it is stuck: see `hollowcast_refresh_failing` and the log.",
+                "The version that this service should have. If it stays at another version, it is stuck: see `hollowcast_refresh_failing` and the log.",
             ),
             created: gauge(
                 "hollowcast_dataset_created_timestamp_seconds",
@@ -62,7 +62,7 @@ impl Gauges {
             part: metrics.gauge(
                 "hollowcast_dataset_part_info",
                 &["dataset", "part"],
-                "1 while this service answers for a part, such as `3/16`. Absent if all types are whole.",
+                "1 while this service serves a single partition, such as `3/16`. Absent if all types are whole.",
             ),
             records: metrics.gauge(
                 "hollowcast_dataset_records",
@@ -81,7 +81,7 @@ impl Gauges {
             ),
             unfilled: gauge(
                 "hollowcast_dataset_unfilled_fields",
-                "Fields that this program names, for example in an index, and that the served version does not fill. They read as null or 0. The log has their names.",
+                "Fields that this program names, for example in an index, and that the served version no longer populates. They read as null or 0. The log has their names.",
             ),
             report_failing: gauge(
                 "hollowcast_fleet_report_failing",
@@ -90,7 +90,7 @@ impl Gauges {
             directory: metrics.gauge(
                 "hollowcast_state_directory_bytes",
                 &[],
-                "Files in the state directory, which all processes of the host share. Old ones are removed when it is full.",
+                "Files in the state directory, which all processes of the host share. Unused files are removed when it grows too large.",
             ),
             trusted: metrics.gauge(
                 "hollowcast_trust_entry",

@@ -38,7 +38,7 @@ impl PartConfiguration {
         for (key, IndexedFields { dataset, type_name, .. }) in indexes.all() {
             if types.get(dataset).is_some_and(|types| types.contains(&type_name.as_str())) {
                 let reason = format!(
-                    "{dataset}/{type_name} is held in part, so it cannot be searched: remove its index"
+                    "{dataset}/{type_name} is partitioned, so it cannot be searched: remove its index"
                 );
                 return Err(ConfigurationError::new(format!("indexes.{key}"), reason));
             }
@@ -54,11 +54,11 @@ impl PartConfiguration {
             (0, true) => Ok(None),
             (0, false) => {
                 let reason =
-                    "types are to be held in part, but there is no part: set part.count, or pass --part";
+                    "types are to be partitioned, but no partition is chosen: set part.count, or pass --part";
                 Err(ConfigurationError::new("part.count", reason))
             }
             (_, true) => {
-                let reason = "no type is to be held in part: set part.types, or pass --partial-type";
+                let reason = "a partition is chosen, but no type to partition: set part.types, or pass --partial-type";
                 Err(ConfigurationError::new("part.types", reason))
             }
             (count, false) => Part::new(self.ordinal % count, count)

@@ -99,7 +99,7 @@ impl Configuration for ServeConfiguration {
             return Err(ConfigurationError::new("http", reason));
         }
         if settings.part.count > 0 {
-            let reason = "a part needs a program that calls `load_with` and `serve_with`";
+            let reason = "a partition needs a program that calls `load_with` and `serve_with`";
             return Err(ConfigurationError::new("part", reason));
         }
         Ok(Self::of(settings))

@@ -71,7 +71,7 @@ impl Follower {
         }
         let mut partial = new.state.tables().iter().filter(|table| table.part().is_some());
         if let Some(name) = partial.find(|table| table.keys().is_keyless()).map(|table| table.name()) {
-            let reason = format!("type {name} has no key, so it cannot be held in part");
+            let reason = format!("type {name} has no key, so it cannot be partitioned");
             return Err(self.refuse_as_incompatible(new, &reason));
         }
         self.handles.check(&new.state).map_err(|mismatch| self.refuse_as_incompatible(new, &mismatch))?;

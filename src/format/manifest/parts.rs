@@ -49,8 +49,8 @@ impl PartSums {
     #[must_use]
     pub fn warning_of_fewer(&self, version: Version, count: u32) -> Option<String> {
         let (allowed, who) = match count {
-            1 => ("no parts".to_owned(), "consumers of a part"),
-            _ => (format!("only {count} parts"), "consumers of a smaller part"),
+            1 => ("no partitions".to_owned(), "consumers of a partition"),
+            _ => (format!("only {count} partitions"), "consumers of a smaller partition"),
         };
         (count < self.count).then(|| {
             format!(

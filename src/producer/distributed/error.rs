@@ -7,7 +7,7 @@ use crate::identifiers::Version;
 #[derive(Debug, thiserror::Error)]
 pub(super) enum BuildError {
     #[error(
-        "the check `{name}` needs all records at once, which no process of a distributed build has; \
+        "the validation rule `{name}` needs all records at once, which no process of a distributed build has; \
          remove it, hold the version back, and check that on a consumer"
     )]
     WholeState { name: String },

@@ -253,7 +253,7 @@ impl<'a> Declarer<'a> {
             Kind::Object(_) => "an object",
         };
         let place = if shape.float.seen() { shape.float.first } else { shape.first() };
-        let mut problem = Message::new(format!("{found} cannot be in a key: use integers, texts or bools"));
+        let mut problem = Message::new(format!("{found} cannot be in a key: use integers, strings or bools"));
         if shape.float.seen() {
             let typed = |to: &str| Advice::ColumnType { column: name.into(), to: to.into() };
             problem = problem + "; if these are codes, " + Advice::ColumnAsText(name.into());

@@ -100,7 +100,7 @@ impl ApparentType {
     pub fn prefix_warning(&self, column: &str) -> Option<String> {
         matches!(self.name(), "ip" | "network").then(|| {
             format!(
-                "{column} has the type Text, so its values are prefixes of texts, not networks; \
+                "{column} has the type Text, so its values are prefixes of strings, not networks; \
                  give the column the type network with {}",
                 option(column, "network")
             )

@@ -152,7 +152,7 @@ fn annotations_are_only_allowed_on_their_targets() {
     refused(REFUSED, &["SetAndMap"], &["field `SetAndMap.x`", "both a set and a map"]);
     refused(REFUSED, &["SetOfText"], &["field `SetOfText.x` cannot be a set", "not a list"]);
     refused(MISDECLARED, &["SetWithValue"], &["`$set` with a value"]);
-    refused(MISDECLARED, &[], &["`$key` without a list of texts"]);
+    refused(MISDECLARED, &[], &["`$key` without a list of strings"]);
 }
 
 #[test]

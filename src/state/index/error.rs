@@ -43,7 +43,7 @@ pub(super) enum Problem {
     #[error("it is not declared as an index of intervals; declare it with `ConsumerBuilder::interval_index`")]
     NoIntervals,
     #[error(
-        "no interval can be made of {fields}; name a first and a last value that are both numbers, times, addresses or texts, or one network or prefix, which is written FIELD:network or FIELD:prefix after other fields"
+        "no interval can be made of {fields}; name a first and a last value that are both numbers, times, addresses or strings, or one network or prefix, which is written FIELD:network or FIELD:prefix after other fields"
     )]
     NoInterval { fields: String },
     #[error("a single field has no end to exclude; name a first and a last field")]
@@ -70,7 +70,7 @@ pub(super) enum Problem {
     )]
     Duplicate { keys: [String; 2], fields: String },
     #[error(
-        "it cannot be unique, because only part {0} of its type is held here, and other parts may have the same values; declare a hash index"
+        "it cannot be unique, because only partition {0} of its type is loaded, and other partitions may have the same values; declare a hash index"
     )]
     UniqueInPart(Part),
     #[error("its keys have no order; declare it as a sorted index")]

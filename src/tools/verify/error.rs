@@ -80,7 +80,7 @@ pub enum VerifyError {
     },
     /// The sums of a part in a manifest are not those of its records.
     #[error(
-        "part {part} of type {type_name} has {} records with fingerprint {}, but {object} states {} with {}; consumers of that part refuse the version, so publish with 1 part, and then with {} again",
+        "partition {part} of type {type_name} has {} records with fingerprint {}, but {object} states {} with {}; consumers of that partition refuse the version, so publish with 1 partition, and then with {} again",
         found.0, found.1, expected.0, expected.1, part.count()
     )]
     PartSum {

@@ -120,7 +120,7 @@ async fn parts_that_a_manifest_cannot_hold_are_refused_before_an_upload() {
     };
     let error = publish(64).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Invalid);
-    assert!(error.to_string().contains("64 parts of each of 400 types; pass --parts 32"), "{error}");
+    assert!(error.to_string().contains("64 partitions of each of 400 types; pass --parts 32"), "{error}");
     assert!(fixture.objects("snapshots").await.is_empty());
     published(publish(32).await);
 }
@@ -171,7 +171,7 @@ async fn verify_finds_wrong_sums_which_a_cycle_continues_without_a_scan() {
         published(start(&fixture, Some(parts)).await.incremental(|_| Ok(())).await);
     }
     let error = fixture.verify().await.unwrap_err().to_string();
-    let wrong = error.lines().filter(|line| line.contains("part 0/2 of type City has"));
+    let wrong = error.lines().filter(|line| line.contains("partition 0/2 of type City has"));
     let blamed = |version: u64| wrong.clone().any(|line| line.contains(&format!("manifests/{version:020}")));
     assert_eq!([1, 2, 3, 4, 5].map(blamed), [false, true, true, false, false], "{error}");
 }

@@ -163,7 +163,7 @@ async fn the_worst_verdict_counts_and_silence_waits() {
     let (errors, hook) = (Scripted::default(), Scripted::default());
     errors.says(Verdict::Proceed);
     let mut controller = controller.check("errors", errors.clone());
-    assert_waits(&dataset, &mut controller, "no check of this name").await;
+    assert_waits(&dataset, &mut controller, "no rollout gate of this name").await;
     let mut controller = controller.check("hook", hook.clone());
     assert_waits(&dataset, &mut controller, "no answer in 10s").await;
     hook.says(Verdict::Halt("freeze".to_owned()));

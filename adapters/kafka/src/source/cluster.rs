@@ -129,7 +129,7 @@ impl Cluster {
             let setting = |name| found.as_ref().ok()?.get(name)?.value.as_deref();
             let Some(policy) = setting("cleanup.policy") else {
                 bail!(
-                    "Kafka does not tell the settings of the topic {topic}: grant the right DescribeConfigs on it"
+                    "Kafka does not tell the settings of the topic {topic}: grant the permission DescribeConfigs on it"
                 );
             };
             ensure!(
@@ -245,7 +245,7 @@ pub(super) fn for_source(error: crate::KafkaError) -> anyhow::Error {
     match error {
         crate::KafkaError::Refused { topic, cause } => {
             anyhow!(
-                "Kafka refused the request: {cause}; grant the rights Read and DescribeConfigs on {topic}"
+                "Kafka refused the request: {cause}; grant the permissions Read and DescribeConfigs on {topic}"
             )
         }
         error => error.into(),

@@ -52,10 +52,10 @@ impl Demands {
 
     /// Checks the method that the server has chosen, before any secret is sent.
     fn allow(&self, method: &str, is_bound: bool) -> Result<()> {
-        ensure!(self.methods.contains(&method), "require_auth forbids the server's login method, {method}");
+        ensure!(self.methods.contains(&method), "require_auth forbids the server's authentication method, {method}");
         ensure!(
             is_bound || self.channel_binding != "require",
-            "channel_binding=require needs TLS and SCRAM-SHA-256-PLUS, but the server's login method is {method}, without binding"
+            "channel_binding=require needs TLS and SCRAM-SHA-256-PLUS, but the server's authentication method is {method}, without binding"
         );
         Ok(())
     }
@@ -101,7 +101,7 @@ impl Login<'_> {
             }
             SASL => self.scram(&mut session, &data, channel).await?,
             _ => bail!(
-                "the server asks for a login by GSSAPI or SSPI, which is not supported; use a password or a certificate"
+                "the server asks for authentication by GSSAPI or SSPI, which is not supported; use a password or a certificate"
             ),
         }
         session.answer().await?;
@@ -122,7 +122,7 @@ impl Login<'_> {
         };
         ensure!(
             is_offered(mechanism),
-            "the server asks for a login by OAuth or the like, which is not supported; use a password or a certificate"
+            "the server asks for authentication by OAuth or the like, which is not supported; use a password or a certificate"
         );
         demands.allow("scram-sha-256", mechanism == SCRAM_SHA_256_PLUS)?;
         let mut scram = ScramSha256::new(&password::find(self.options, self.host)?, binding);
@@ -144,6 +144,6 @@ async fn request(session: &mut Session) -> Result<(u32, Bytes)> {
 
 async fn expect(session: &mut Session, expected: u32) -> Result<Bytes> {
     let (kind, data) = request(session).await?;
-    ensure!(kind == expected, "the server has left out or repeated a step of the login");
+    ensure!(kind == expected, "the server has left out or repeated a step of the authentication");
     Ok(data)
 }

@@ -62,7 +62,7 @@ impl Socket {
                     Err(_) if has_warned => (),
                     Err(error) => {
                         message(format_args!(
-                            "warning: the socket was deleted, and new readers cannot connect: {error:#}"
+                            "warning: the socket was deleted, and new programs cannot connect: {error:#}"
                         ));
                         has_warned = true;
                     }

@@ -24,7 +24,7 @@ impl PlanArgs {
             [] => return Ok(self.plan.clone()),
             [only] if only == NO_CHECKS => &[],
             names if names.iter().any(|name| name == NO_CHECKS) => {
-                return Err(Usage("--checks: pass either `none` or names of checks".to_owned()));
+                return Err(Usage("--checks: pass either `none` or names of rollout gates".to_owned()));
             }
             names => names,
         };

@@ -76,7 +76,7 @@ fn only_answer(group: &[(Service, Port)], id: u64) -> (usize, Answer) {
     answers.remove(0)
 }
 
-/// An instance with part 1/2 of the items in version 3, and the keys that it has and lacks. Version 1 allows no parts.
+/// An instance with part 1/2 of the items in version 3, and the keys that it has and lacks. Version 1 allows no partitions.
 fn half(sandbox: &Sandbox) -> (Service, Port, Vec<u64>, Vec<u64>) {
     publish(sandbox, 1, &[]);
     publish(sandbox, 2, &["--parts=2"]);
@@ -159,9 +159,9 @@ mod busy {
             ("/airports/Item?q=Item", "a list or a search"),
             (&format!("/airports/Item/{}/history", own[0]), "a history"),
             ("/airports/diff/2/3", "without the parameter `type`"),
-            ("/airports/diff/2/3?type=Item", "only part 1/2 of Item"),
-            (&format!("/airports/Item/{}?version=1", own[0]), "version 1 allows fewer parts"),
-            ("/airports/schema?version=1", "version 1 allows fewer parts"),
+            ("/airports/diff/2/3?type=Item", "only partition 1/2 of Item"),
+            (&format!("/airports/Item/{}?version=1", own[0]), "version 1 allows fewer partitions"),
+            ("/airports/schema?version=1", "version 1 allows fewer partitions"),
         ] {
             let answer = get(path);
             assert!(answer.status == 501 && answer.body.contains(reason), "{path}: {answer:?}");
@@ -269,7 +269,7 @@ mod busy {
             RunResult::from(serve(&sandbox, &arguments).run_to_end())
         };
         assert!(
-            check("--part=3/16 --partial-type=Item").succeeds().stdout.ends_with("holds part 3/16 of Item\n")
+            check("--part=3/16 --partial-type=Item").succeeds().stdout.ends_with("holds partition 3/16 of Item\n")
         );
         for (arguments, reason) in [
             ("--part=4/4 --partial-type=Item", "counted from 0 to 3"),

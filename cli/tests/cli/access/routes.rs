@@ -204,7 +204,7 @@ fn the_past_is_shown_with_history_and_the_present_with_read() {
         ("/prices", "reader", "href=\"/prices/Item\""),
         // The later pages of a search name their version.
         ("/api/prices/Item?version=2&after=2", "reader", "Blue"),
-        ("/api/prices/Item?version=3", "reader", "need the right `history`"),
+        ("/api/prices/Item?version=3", "reader", "need the permission `history`"),
         ("/metrics", "owner", "dataset=\"salaries\""),
         ("/metrics", "reader", "hollowcast_dataset_version{dataset=\"prices\"} 2"),
         ("/metrics", "stranger", "hollowcast_http_requests_total{"),

@@ -39,7 +39,7 @@ fn losses_are_accepted_once_and_those_of_the_source_are_passed_on() {
     promote(&staging, &production, &[]).fails(3, &["lacks these fields: Item.fax;"]);
     promote(&staging, &production, &["--allow-missing"]).succeeds();
     staging.publish("2.csv", "id,price\n1,6\n", &["--allow-missing"]).succeeds();
-    promote(&staging, &production, &[]).fails(0, &["no longer fills Item.zip"]);
+    promote(&staging, &production, &[]).fails(0, &["no longer populates Item.zip"]);
     assert_eq!(unfilled(&production), ["Item.fax", "Item.zip"]);
 }
 

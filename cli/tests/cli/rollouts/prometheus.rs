@@ -124,14 +124,14 @@ mod busy {
     fn wrong_headers_are_refused_without_their_values() {
         let sandbox = Sandbox::new();
         for (headers, error) in [
-            ("'X-Key: 7531'", "check a: expected `headers`"),
+            ("'X-Key: 7531'", "gate a: expected `headers`"),
             ("{ 'X-Key: 7531' = '' }", "with valid names"),
             ("{ X-Key = 7531 }", "X-Key is not a string"),
             (r#"{ X-Key = "7531\n2" }"#, "use one line of ASCII"),
             ("{ X-Key = '' }", "set HOLLOWCAST_CHECK_A_HEADER_X_KEY"),
             ("{ X-Key = '7531', x-key = '7531' }", "listed twice"),
             ("{ Content-Length = '7531' }", "depends on the request"),
-            ("{ Authorization = '7531' }", "would replace the token or the login"),
+            ("{ Authorization = '7531' }", "would replace the token or the password"),
         ] {
             let text = format!(
                 "[[rollout.webhook]]\nname = 'a'\nurl = 'http://u:p@127.0.0.1:1'\nheaders = {headers}"

@@ -299,7 +299,7 @@ impl World {
             let _controller = Service::spawn(&self.sandbox, "controller", &mut shell(&self.sandbox, finding));
             until(|| {
                 let status = self.status().stdout;
-                status.contains("check reports").then_some(()).ok_or(status)
+                status.contains("gate reports").then_some(()).ok_or(status)
             });
         } else {
             let result = RunResult::from(shell(&self.sandbox, finding).run_to_end());

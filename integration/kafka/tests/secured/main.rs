@@ -119,7 +119,7 @@ fn a_refusal_names_its_cause_and_no_secret(broker: &Broker) -> Result<()> {
         (
             broker.sasl,
             command(&format!("echo {}", token("stranger", 3600))),
-            ["rights to write", "Read and DescribeConfigs"],
+            ["permission to write", "Read and DescribeConfigs"],
         ),
     ] {
         site.log_in(listener, &properties)?;
@@ -172,7 +172,7 @@ fn renewals_need_no_restart(broker: &mut Broker) -> Result<()> {
     let certificate = start("certificate", broker.mutual, keystore(broker, "app.pem"))?;
 
     broker.administer(&(rights("revoke", "other") + "password app new-sesame"))?;
-    for (site, cause) in [(&password, "refused the login"), (&acls, "refused the request")] {
+    for (site, cause) in [(&password, "refused the credentials"), (&acls, "refused the request")] {
         site.consumer_says(cause)?;
         site.service.logs(cause)?;
     }

@@ -232,7 +232,7 @@ pub(crate) fn a_nested_column_of_avro_is_lost_but_another_record_loses_none(site
 
     service.start(&format!("{}{KEY}\nallow_missing = true", registry.settings()))?;
     topic.put("c", framed(3, &parts))?;
-    service.logs("no longer fills Item.Parts.width (it reads as null)")
+    service.logs("no longer populates Item.Parts.width (it reads as null)")
 }
 
 /// Releases before 0.2.0 stored offsets, but nothing about schemas. Messages without a schema lead to such a version too, and the topic is

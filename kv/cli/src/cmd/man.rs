@@ -14,7 +14,7 @@ use crate::arguments::Arguments;
   hollowcast-kv man > hollowcast-kv.1
   hollowcast-kv man --out ~/.local/share/man/man1")]
 pub(crate) struct ManPage {
-    /// Write a page for the program and for each command to this folder: hollowcast-kv.1, hollowcast-kv-get.1 and so on
+    /// Write a main page and a page for each command to this folder: hollowcast-kv.1, hollowcast-kv-get.1 and so on
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }

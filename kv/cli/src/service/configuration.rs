@@ -115,7 +115,7 @@ impl NodeConfiguration {
             return Ok(channels);
         }
         if !self.access.peers.is_empty() || !self.access.clients.is_empty() {
-            return Err(ConfigurationError::new("access", "rights need certificates; fill in [tls]"));
+            return Err(ConfigurationError::new("access", "permissions need certificates; fill in [tls]"));
         }
         if !listen.ip().is_loopback() && !self.tls.allow_plaintext {
             let reason = format!(

@@ -43,7 +43,7 @@ impl ChangeSource for ClusterSource {
         if let Ok(Err(error)) = timeout(PROBE, self.client.scan(self.configuration.selection())).await
             && error.kind() == ErrorKind::Denied
         {
-            bail!("{error}; a feed needs the right `feed`, which includes reading");
+            bail!("{error}; a feed needs the permission `feed`, which includes reading");
         }
         match newest {
             // `resume` decides whether an unreadable version may be replaced.

@@ -21,9 +21,9 @@ use super::{Delivery, EncodeOptions, deliver};
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
 #[non_exhaustive]
 pub enum Duplicates {
-    /// The first one.
+    /// The first record.
     First,
-    /// The last one.
+    /// The last record.
     Last,
 }
 

@@ -32,7 +32,7 @@ impl Cells<'_> {
         let is_for_all = self.source.table().nulls.contains(&cell.text);
         (is_text && is_for_all && cell.text.chars().all(char::is_alphanumeric)).then(|| {
             let facts =
-                format!("column {name} has texts, and {} becomes null; if it is a text, ", self.cite(cell));
+                format!("column {name} has strings, and {} becomes null; if it is a string, ", self.cite(cell));
             Message::new(facts)
                 + Advice::NullWord(format!("COLUMN={}", cell.text))
                 + " for each other column instead"

@@ -126,7 +126,7 @@ impl Rule for NoOverlap {
         }
         Overlaps::fits(schema, record.structure, &periods).then_some(periods).ok_or_else(|| {
             malformed(
-                "at most 8 fields, of which the last two are both numbers, dates, times, addresses or texts; \
+                "at most 8 fields, of which the last two are both numbers, dates, times, addresses or strings; \
                  give both ends the same type with `hollowcast publish DATASET FILE --column COLUMN=TYPE`",
             )
         })

@@ -71,8 +71,8 @@ impl Rule for Require {
     fn compile(&self, schema: &Schema, record: &RecordType) -> Result<Requirement, FilterError> {
         let field = FieldReader::new(schema, record, self.condition.compared(schema, record))?;
         if field.value_type == Type::Text && field.label.is_none() && self.is_about_numbers() {
-            let expected = "a field with numbers, because 0.00 and n/a are above 0 as texts: give the column a type of numbers, \
-                            or put the value in double quotes to compare texts";
+            let expected = "a field with numbers, because 0.00 and n/a are above 0 as strings: give the column a type of numbers, \
+                            or put the value in double quotes to compare strings";
             let (condition, value_type) = (self.condition.clone(), "Text".to_owned());
             return Err(FilterError::Misfit { condition, value_type, expected: expected.to_owned() });
         }

@@ -95,7 +95,7 @@ async fn reports_name_the_part_and_show_which_parts_a_ring_lacks() {
     assert_eq!(
         missing_parts(reports(), &newest_entry(&fixture.dataset()).await),
         [
-            "in ring canary, no consumer named shop holds part 1, 3 of 4, so the ring cannot notice bad records there"
+            "in ring canary, no consumer named shop holds partition 1, 3 of 4, so the ring cannot notice bad records there"
         ]
     );
 }

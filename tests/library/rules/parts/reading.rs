@@ -30,7 +30,7 @@ async fn lookups_by_value_name_the_part_of_a_foreign_key_semantics_37() {
     let router = fixture.quiet_consumer().types(["River"]).start().await.unwrap();
     let state = consumer.read();
     assert!(state.table("City").is_none() && state.part("River").is_none());
-    refused(state.records("City"), "only part 2/4 of type City is held here");
+    refused(state.records("City"), "only partition 2/4 of type City is loaded");
     consumer.require_layout("City").unwrap();
     let cities = state.part("City").unwrap().records();
     for id in 0..100 {
@@ -60,7 +60,7 @@ async fn generated_code_reads_a_part_through_its_own_handle_semantics_37() {
         producer.cycle(|writer| (0..20).try_for_each(|id| writer.add::<item::Owned>(|mut to| to.set_id(id))));
     published(cycle.await);
     let consumer = fixture.quiet_consumer().part(1, 2, ["Item"]).start().await.unwrap();
-    refused(consumer.table::<item::Owned, u32>(), "only part 1/2 of type Item");
+    refused(consumer.table::<item::Owned, u32>(), "only partition 1/2 of type Item");
     let (items, state) = (consumer.part::<item::Owned, u32>().unwrap(), consumer.read());
     let own: BTreeSet<u32> = (0..20).filter(|id| index_of(&state, *id, 2) == 1).collect();
     assert_eq!(items.iter_held(&state).map(item::Reader::get_id).collect::<BTreeSet<_>>(), own);
@@ -72,7 +72,7 @@ async fn generated_code_reads_a_part_through_its_own_handle_semantics_37() {
             Err(foreign) => assert_eq!(
                 (foreign.to_string().as_str(), index_of(&state, id, 2)),
                 (
-                    "this key of type Item belongs to part 0/2, but only part 1/2 is held here; ask a consumer of part 0/2",
+                    "this key of type Item belongs to partition 0/2, but only partition 1/2 is loaded; ask a consumer of partition 0/2",
                     0
                 )
             ),
@@ -111,11 +111,11 @@ async fn what_needs_the_whole_type_is_refused_semantics_37() {
     let unique = |builder: ConsumerBuilder| builder.index(IndexDefinition::unique("one", "City", ["name"]));
     refused(start(0, 4, &["City"], unique).await, "index one: it cannot be unique");
     for text in ["", "3", "-1/4", "1/4/8", "a/b"] {
-        refused(text.parse::<Part>(), "expected a part such as 3/16");
+        refused(text.parse::<Part>(), "expected a partition such as 3/16");
     }
     let types = TypeFilter::all().with_part(Part::new(0, 4).unwrap(), ["City"]);
     let options = HistoryOptions { memory: fixture.mapped(), types, ..HistoryOptions::default() };
-    refused(History::open_with(&fixture.dataset(), options).await, "only part 0/4 of type City");
+    refused(History::open_with(&fixture.dataset(), options).await, "only partition 0/4 of type City");
 }
 
 #[tokio::test]
@@ -125,5 +125,5 @@ async fn references_lead_out_of_a_partial_type_but_not_into_one_semantics_37() {
     published(producer.cycle(|writer| writer.add::<item::Owned>(|mut to| to.set_id(1))).await);
     let state = fixture.quiet_consumer().part(0, 2, ["Parcel", "Item"]).start().await.unwrap().state();
     state.reference("Parcel", "label").unwrap();
-    refused(state.reference("Parcel", "items").map_err(Into::into), "only part 0/2 of type Item");
+    refused(state.reference("Parcel", "items").map_err(Into::into), "only partition 0/2 of type Item");
 }

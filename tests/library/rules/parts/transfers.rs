@@ -116,7 +116,7 @@ async fn a_consumer_needs_the_sums_of_its_part_semantics_37() {
     assert_eq!((error.kind(), fixture.store.fetched_bytes()), (ErrorKind::Invalid, 0));
     assert_eq!(
         error.to_string(),
-        "part 0/4 of version 1 cannot be verified, because the version allows no parts; the owner of the dataset must publish a version \
+        "partition 0/4 of version 1 cannot be verified, because the version allows no partitions; the owner of the dataset must publish a version \
          with `parts` set to 4 or more, and end any pin of this one (see docs/parts.md)"
     );
     assert_eq!(start(1).await.unwrap().read().len(), 1);
@@ -131,7 +131,7 @@ async fn a_consumer_needs_the_sums_of_its_part_semantics_37() {
     let consumer = start(4).await.unwrap();
     publish(2, "Lima").await;
     let error = consumer.refresh().await.unwrap_err().to_string();
-    assert!(error.contains("allows at most 2 parts"), "{error}");
+    assert!(error.contains("allows at most 2 partitions"), "{error}");
     assert_eq!(consumer.read().version(), Version(2));
     publish(8, "Bonn").await;
     assert_eq!(consumer.refresh().await.unwrap().to, Version(4));

@@ -51,7 +51,7 @@ interface Filter {
         } else if (type.kind() == Kind.TEXT) {
             return new TextFilter(slot, Keys.bytes(slot, type, value));
         } else if (type.width() == 0) {
-            throw new IllegalArgumentException(slot + " is " + type + ", but where needs a number, a text, an enum or"
+            throw new IllegalArgumentException(slot + " is " + type + ", but where needs a number, a string, an enum or"
                     + " a Bool; name a field within it, or scan the table");
         }
         return RangeFilter.equalTo(slot, value);

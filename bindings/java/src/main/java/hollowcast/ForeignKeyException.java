@@ -7,8 +7,8 @@ public final class ForeignKeyException extends RuntimeException {
     private final int part;
 
     ForeignKeyException(Table table, int part) {
-        super("the key belongs to part " + part + "/" + table.partCount() + " of " + table.name()
-                + ", but this consumer holds part " + table.part() + "/" + table.partCount());
+        super("the key belongs to partition " + part + "/" + table.partCount() + " of " + table.name()
+                + ", but this consumer holds partition " + table.part() + "/" + table.partCount());
         this.part = part;
     }
 

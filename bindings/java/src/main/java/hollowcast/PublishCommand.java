@@ -64,7 +64,7 @@ final class PublishCommand {
             // Only a program that is too old for codes lacks this flag.
             throw failure(outcome, "");
         }
-        warnings.once("@Id and @Transient are ignored, because the program hollowcast is too old; upgrade it");
+        warnings.once("@Id and @Transient are ignored, because the hollowcast CLI is too old; upgrade it");
         return Optional.empty();
     }
 

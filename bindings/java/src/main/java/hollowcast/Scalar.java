@@ -40,7 +40,7 @@ record Scalar(Member member, Scalar next) {
         if (value == null || value.isFloat()) {
             throw new IllegalArgumentException("the key of " + owner.name + " has the field " + path + ", which "
                     + (value == null ? "does not lead to one value" : "is a float")
-                    + "; a key consists of integers, bools, texts and bytes"
+                    + "; a key consists of integers, bools, strings and bytes"
                     + (value == null ? "; name each field of a nested class, as in \"seat.row\"" : ""));
         }
         return value;

@@ -82,7 +82,7 @@ public final class Table implements Records {
      */
     public int partOf(int count, Object... values) {
         if (count < 1 || count > MOST_PARTS || Integer.bitCount(count) != 1) {
-            throw new IllegalArgumentException("expected a power of two up to 64 parts, found " + count);
+            throw new IllegalArgumentException("expected a power of two up to 64 partitions, found " + count);
         }
         byte[] bytes = bytesOf(values);
         return Part.scale(bytes == null ? Xxh3.empty(seed) : Xxh3.hash(bytes, seed), count);

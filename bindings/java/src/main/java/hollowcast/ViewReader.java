@@ -37,7 +37,7 @@ final class ViewReader {
         for (Line line : view) {
             if (line.verb().equals("needs") && line.text(1).equals(PARTIAL_TYPES)) {
                 if (!hasPart) {
-                    return "it has only a part of a type, but the program has not asked for one";
+                    return "it has only one partition of a type, but the program has asked for the whole type";
                 }
             } else if (line.verb().equals("needs") && !line.text(1).equals("index-on-long-decimal")
                     && !line.text(1).equals(PACKED_ROWS) && !line.text(1).equals("periods")

@@ -88,7 +88,7 @@ class PartTest extends Fixture {
             } else {
                 ForeignKeyException foreign = assertThrows(ForeignKeyException.class, lookup::get);
                 assertEquals(owner, foreign.part());
-                contains("belongs to part " + owner + "/4 of " + table.name(), foreign);
+                contains("belongs to partition " + owner + "/4 of " + table.name(), foreign);
             }
         }
     }

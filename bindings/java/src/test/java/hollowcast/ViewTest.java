@@ -69,7 +69,7 @@ class ViewTest extends Fixture {
 
     @ParameterizedTest
     @CsvSource({
-        "'\nschema ', '\nneeds partial-types\nschema ', refuse it has only a part of a type",
+        "'\nschema ', '\nneeds partial-types\nschema ', refuse it has only one partition of a type",
         "'\nschema ', '\nneeds teleport\nschema ', refuse it needs the feature teleport",
         "'\nschema ', '\nfile huge 2147483648\nschema ', refuse the file huge exceeds the 2 GiB",
         "file segments/, file missing/, failed cannot map a file",

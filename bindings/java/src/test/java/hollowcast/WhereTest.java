@@ -121,7 +121,7 @@ class WhereTest extends Fixture {
         rejects("Row.exact is decimal, which cannot be searched", () -> rows.where("exact", "ten"));
         rejects("Row.title is Text, but where needs a number for a range", () -> rows.where("title", "a", "b"));
         rejects("where needs a number for a range", () -> rows.where("size", 0, 1));
-        rejects("Row.tags is List(Text), but where needs a number, a text", () -> rows.where("tags", "a"));
+        rejects("Row.tags is List(Text), but where needs a number, a string", () -> rows.where("tags", "a"));
         rejects("where never finds null", () -> rows.where("title", null));
         rejects("Row.stock cannot be compared with NaN", () -> rows.where("stock", Double.NaN, null));
         rejects("Row.unitPrice cannot be compared with NaN", () -> rows.where("unitPrice", Float.NaN));
