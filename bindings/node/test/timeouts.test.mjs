@@ -29,9 +29,26 @@ for (const [way, options, expected] of [
 
 test("bad options of refresh are refused", async (t) => {
   const consumer = await (await movies(new Dataset(t), "one")).open();
-  const signal = new AbortController().signal;
-  for (const options of [signal, { timeout: -1 }, { timeout: NaN }, { timeout: "1" }, { wait: 1 }]) {
+  for (const options of [{ timeout: -1 }, { timeout: NaN }, { timeout: "1" }, { timeout: 1, wait: 1 }]) {
     await assert.rejects(consumer.refresh(options), { name: "TypeError", message: /timeout/ });
   }
-  for (const argument of [null, 7, "SIGHUP"]) assert.equal((await consumer.refresh(argument)).version, 1);
+});
+
+test("as a callback, refresh ignores its argument, and warns once if that could be a timeout", async (t) => {
+  const consumer = await (await movies(new Dataset(t), "one")).open();
+  const warnings = [];
+  const listener = ({ message }) => message.startsWith("refresh ignores") && warnings.push(message);
+  process.on("warning", listener);
+  t.after(() => process.off("warning", listener));
+  class Request {
+    timeout = "never";
+  }
+  for (const argument of [null, {}, "SIGHUP", new Event("change"), new Request()]) {
+    assert.equal((await consumer.refresh(argument)).version, 1);
+  }
+  assert.deepEqual(warnings, []);
+  for (const argument of [1000, { dataset: "movies" }, AbortSignal.abort()]) {
+    assert.equal((await consumer.refresh(argument)).version, 1);
+  }
+  assert.equal(warnings.length, 1);
 });
