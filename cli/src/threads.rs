@@ -21,7 +21,7 @@ pub(crate) enum Workload {
     Loading,
     /// It also reads files or scans records, in rayon's global pool.
     Scanning,
-    /// It seldom computes, so its pools start at their first use.
+    /// It seldom computes, so it starts with a small pool, which grows to all cores at its first use.
     Other,
 }
 
@@ -55,11 +55,12 @@ impl Workload {
         {
             return Err(workers::no_threads(error));
         }
-        if matches!(self, Self::Loading | Self::Scanning | Self::Other) {
+        if matches!(self, Self::Loading | Self::Scanning) {
             workers::use_all_cores();
         }
-        if matches!(self, Self::Loading | Self::Scanning) {
-            workers::start()?;
+        workers::start()?;
+        if self == Self::Other {
+            workers::use_all_cores();
         }
         Ok(runtime)
     }

@@ -47,7 +47,8 @@ fn current() -> MutexGuard<'static, Option<ProgressBar>> {
 fn start() -> ProgressBar {
     let bar = ProgressBar::hidden();
     let started = bar.downgrade();
-    thread::spawn(move || {
+    // If no thread can be started, the bar stays hidden.
+    _ = thread::Builder::new().spawn(move || {
         thread::sleep(DELAY);
         // While this lock is held, the bar cannot be cleared.
         let _current = current();
