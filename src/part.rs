@@ -31,7 +31,10 @@ impl Part {
         let problem = if !count.is_power_of_two() || count > Self::MAX_COUNT {
             format!("the number of partitions must be 1, 2, 4, 8, 16, 32 or 64, found {count}")
         } else if index >= count {
-            format!("there is no partition {index} of {count}; partitions are counted from 0 to {}", count - 1)
+            format!(
+                "there is no partition {index} of {count}; partitions are counted from 0 to {}",
+                count - 1
+            )
         } else {
             return Ok(Self { index, count });
         };
@@ -97,7 +100,10 @@ impl FromStr for Part {
         let numbers = text.split_once('/').map(|(index, count)| (index.parse(), count.parse()));
         match numbers {
             Some((Ok(index), Ok(count))) => Self::new(index, count),
-            _ => Err(Error::new(ErrorKind::Invalid, format!("expected a partition such as 3/16, found {text:?}"))),
+            _ => Err(Error::new(
+                ErrorKind::Invalid,
+                format!("expected a partition such as 3/16, found {text:?}"),
+            )),
         }
     }
 }

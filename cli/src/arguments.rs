@@ -46,7 +46,8 @@ impl Common {
 // The flag of the commands that keep a consumer running. Not a doc comment, which would replace the description of a command.
 #[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct PackedFlag {
-    /// Use packed rows, which need much less memory; packing a plain snapshot needs a state directory on a disk [default: `HOLLOWCAST_PACKED`; without it, true if the dataset has packed snapshots]
+    /// Use packed rows, which need much less memory; packing a plain snapshot needs a state directory on a disk
+    /// [default: `HOLLOWCAST_PACKED`; without it, true if the dataset has packed snapshots]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     #[arg(value_parser = |text: &str| StateSetting::parse("packed", text))]
     packed: Option<StateSetting>,

@@ -203,8 +203,7 @@ impl SpaceMetric {
     /// Registers the metric.
     #[must_use]
     pub fn new(metrics: &Metrics) -> Self {
-        let help =
-            "Space that the next version needs in addition to the versions in use, while the disk lacks it. Otherwise 0.";
+        let help = "Space that the next version needs in addition to the versions in use, while the disk lacks it. Otherwise 0.";
         Self(metrics.gauge("hollowcast_state_directory_needed_bytes", &["dataset"], help))
     }
 

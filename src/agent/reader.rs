@@ -135,7 +135,10 @@ impl Reader {
             None => "it is gone".to_owned(),
         };
         exchange.written = Written::in_doubt();
-        Err(Error::new(ErrorKind::Unavailable, format!("the client library cannot map version {version}: {reason}")))
+        Err(Error::new(
+            ErrorKind::Unavailable,
+            format!("the client library cannot map version {version}: {reason}"),
+        ))
     }
 }
 

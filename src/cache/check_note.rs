@@ -78,7 +78,8 @@ impl CheckFile {
         Some(Self { directory, path, older_path })
     }
 
-    /// Returns `None` if the note is missing or damaged. A check of an older release begins again, unless it has failed.
+    /// Returns `None` if the note is missing or damaged. A check of an older release begins again, unless it has
+    /// failed.
     pub(crate) fn read(&self) -> Option<CheckNote> {
         match self.read_as(Format::Fingerprints).filter(|older| older.snapshot != NO_SNAPSHOT) {
             Some(older) if older.progress == CheckProgress::Failed => Some(older),

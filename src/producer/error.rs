@@ -210,7 +210,8 @@ impl Classify for ProducerError {
             }
             Self::Duplicate { .. } => Message::new(self.to_string()).into_data(),
             Self::TooManyParts { parts, types, most } => {
-                let facts = format!("a manifest has no room for {parts} partitions of each of {types} types; ");
+                let facts =
+                    format!("a manifest has no room for {parts} partitions of each of {types} types; ");
                 Message::new(facts) + Advice::Parts(*most) + ", or move some types to another dataset"
             }
             Self::Break { reason } => {

@@ -33,7 +33,8 @@ impl Login {
         let mut logins = [user, credentials, key].into_iter().flatten();
         match (logins.next(), logins.next()) {
             (login, None) => Ok(login),
-            _ => Err("it has several kinds of credentials: choose between user, credentials file and NKey".to_owned()),
+            _ => Err("it has several kinds of credentials: choose between user, credentials file and NKey"
+                .to_owned()),
         }
     }
 

@@ -61,7 +61,8 @@ struct Arguments {
     /// network, cycle, versions, service, memory and addresses
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// How often files and first versions are published, and how often cycle starts a host at each distance from a snapshot
+    /// How often files and first versions are published, and how often cycle starts a host at each distance from a
+    /// snapshot
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
     repeats: u32,
     /// A folder with a file for each release of a dataset, in the order of their names, and the key: data/airports=icao; can be repeated

@@ -88,7 +88,9 @@ class Table {
    * @param {number} [count]
    */
   partOf(key, count = this.part?.count) {
-    if (count === undefined || count !== count >>> 0) throw new TypeError("partOf needs the number of partitions, such as 16");
+    if (count === undefined || count !== count >>> 0) {
+      throw new TypeError("partOf needs the number of partitions, such as 16");
+    }
     const { store } = this.#records;
     return addon.partOf(this.#held.handle, this.#position, store === undefined ? key : store(key), count);
   }

@@ -240,8 +240,8 @@ class _ObjectReader:
                 with contextlib.suppress(TypeError):
                     if not LIMITS[name](value, bound):
                         raise Misfit(
-                            f"{self._class.__name__}.{member.attribute}: the version does not populate it, and "
-                            f"{value!r} breaks the limit {name}={bound}; relax that limit"
+                            f"{self._class.__name__}.{member.attribute}: the version does not populate it, "
+                            f"and {value!r} breaks the limit {name}={bound}; relax that limit"
                         )
         return object()
 

@@ -109,7 +109,7 @@ class Table(_Rows[R]):
         """
         if count is None:
             if self.part is None:
-                raise InvalidError(f"{self.name} is whole: pass the number of partitions, as in part_of(key, 16)")
+                raise InvalidError(f"{self.name} is whole: pass a partition count, as in part_of(key, 16)")
             count = self.part[1]
         if not 0 <= count < 2**32:
             raise InvalidError(f"the number of partitions must be a power of two up to 64, found {count}")

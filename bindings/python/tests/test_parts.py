@@ -134,5 +134,5 @@ def test_wrong_keys_and_counts_are_named(publish_prices):
     for count in (-1, 0, 3, 128):
         with pytest.raises(hollowcast.InvalidError, match="number of partitions must be"):
             table.part_of(1, count)
-    with pytest.raises(hollowcast.InvalidError, match="number of partitions"):
+    with pytest.raises(hollowcast.InvalidError, match="pass a partition count"):
         consumer["Whole"].part_of(1)

@@ -9,7 +9,8 @@ const HEADING: &str = "State directory";
 #[derive(Args, Clone, Copy, Debug)]
 #[allow(missing_docs, clippy::struct_field_names)]
 pub struct StateFlags {
-    /// Size beyond which old data is deleted from the state directory, such as 2GiB [default: in proportion to the data in use]
+    /// Size beyond which old data is deleted from the state directory, such as 2GiB [default: in proportion to the data
+    /// in use]
     #[arg(long, env = "HOLLOWCAST_STATE_BUDGET", value_name = "SIZE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("budget", text))]
     state_budget: Option<StateSetting>,

@@ -143,8 +143,9 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> 
     let (dataset, rollout) = (without_secrets(dataset), configuration.rollout.summary());
     let deltas = if source.deltas == Some(Deltas::Fields) { "sends only changed fields\n" } else { "" };
     let parts = source.parts.filter(|parts| *parts > 1);
-    let parts =
-        parts.map(|parts| format!("lets consumers load one of up to {parts} partitions\n")).unwrap_or_default();
+    let parts = parts
+        .map(|parts| format!("lets consumers load one of up to {parts} partitions\n"))
+        .unwrap_or_default();
     let packs = match source.packed_snapshots {
         Some(true) => "packs its snapshots\n",
         Some(false) => "does not pack its snapshots\n",

@@ -73,7 +73,8 @@ impl RulesVerb {
         let given = stored::rules_of(&self.checks, &self.rules);
         if self.checks.allow_shrink {
             return Err(Usage(
-                "stored rules never loosen a writer's validation: pass --allow-shrink to the writer".to_owned(),
+                "stored rules never loosen a writer's validation: pass --allow-shrink to the writer"
+                    .to_owned(),
             )
             .into());
         }

@@ -132,8 +132,8 @@ impl Serve {
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
         let part = configuration.held_part().map_err(|error| Usage(error.to_string()))?;
         if is_check {
-            let part =
-                part.map(|part| format!("holds partition {part} of {}\n", configuration.part.types.join(", ")));
+            let part = part
+                .map(|part| format!("holds partition {part} of {}\n", configuration.part.types.join(", ")));
             print((summary(&configuration)? + &part.unwrap_or_default()).as_bytes())?;
         } else {
             configuration.serve(bus).await?;

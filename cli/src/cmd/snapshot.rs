@@ -15,8 +15,9 @@ use crate::session::{Session, explained, operator, optional_version_of};
 
 /// Add a snapshot to a version that does not have one
 ///
-/// A new consumer fetches the newest snapshot and all deltas after it. `publish` adds a snapshot after 32 versions, or when the deltas are larger than
-/// a quarter of the snapshot. This command adds one now, without a new version. It is safe from any host, even while a producer is running.
+/// A new consumer fetches the newest snapshot and all deltas after it. `publish` adds a snapshot after 32 versions, or
+/// when the deltas are larger than a quarter of the snapshot. This command adds one now, without a new version. It is
+/// safe from any host, even while a producer is running.
 ///
 /// A snapshot that has been deleted from the store is replaced. If the version no longer loads from the store, pass the --state-dir of a consumer that has it.
 #[derive(Args, Debug)]

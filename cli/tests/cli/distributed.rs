@@ -101,7 +101,10 @@ fn publisher(checks: Checks, rules: &str) -> Publisher {
 async fn what_cannot_be_checked_is_refused_before_any_task() {
     let dangling = Checks { no_dangling: true, ..Checks::default() };
     for (publisher, text) in [
-        (publisher(Checks::default(), r#"{"unique": ["price"]}"#), "the validation rule `unique` needs all records"),
+        (
+            publisher(Checks::default(), r#"{"unique": ["price"]}"#),
+            "the validation rule `unique` needs all records",
+        ),
         (publisher(dangling, "{}"), "the validation rule `dangling references` needs all records"),
         (publisher(Checks::default(), r#"{"require": ["cost>0"]}"#), "the rule cost>0 does not fit"),
         (publisher(Checks::default(), r#"{"max_field_change": ["cost=1"]}"#), "the rule cost=1 does not fit"),

@@ -32,7 +32,10 @@ fn a_rollback_lists_the_fields_that_came_later() {
     let sandbox = published();
     assert_eq!(quota(&sandbox), json!({"name": "Item.quota", "filled": true, "readers": []}));
     let warnings = sandbox.run("rollback", &["1"]).succeeds().stderr;
-    assert!(warnings.contains("warning: version 3 no longer populates Item.quota (it reads as 0)"), "{warnings}");
+    assert!(
+        warnings.contains("warning: version 3 no longer populates Item.quota (it reads as 0)"),
+        "{warnings}"
+    );
     assert_eq!(quota(&sandbox)["filled"], false);
     assert_eq!(publish(&sandbox, "", r#"{"id":2}"#, &[]).succeeds().stderr, "");
 

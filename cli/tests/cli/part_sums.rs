@@ -47,7 +47,11 @@ fn a_version_or_a_pin_that_consumers_of_parts_cannot_follow_gets_a_warning() {
     assert!(!publish(&["--parts", "8"]).contains("parts"));
     for options in [&["--parts", "2", "--dry-run"][..], &["--parts", "2"]] {
         let warning = publish(options);
-        assert_eq!(warning.matches("version 3 allows only 2 partitions instead of 8").count(), 1, "{warning}");
+        assert_eq!(
+            warning.matches("version 3 allows only 2 partitions instead of 8").count(),
+            1,
+            "{warning}"
+        );
     }
     let warning = pin("1");
     assert!(warning.contains("version 1 allows no partitions instead of 2"), "{warning}");

@@ -58,7 +58,8 @@ impl PartConfiguration {
                 Err(ConfigurationError::new("part.count", reason))
             }
             (_, true) => {
-                let reason = "a partition is chosen, but no type to partition: set part.types, or pass --partial-type";
+                let reason =
+                    "a partition is chosen, but no type to partition: set part.types, or pass --partial-type";
                 Err(ConfigurationError::new("part.types", reason))
             }
             (count, false) => Part::new(self.ordinal % count, count)

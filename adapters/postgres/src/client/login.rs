@@ -52,7 +52,10 @@ impl Demands {
 
     /// Checks the method that the server has chosen, before any secret is sent.
     fn allow(&self, method: &str, is_bound: bool) -> Result<()> {
-        ensure!(self.methods.contains(&method), "require_auth forbids the server's authentication method, {method}");
+        ensure!(
+            self.methods.contains(&method),
+            "require_auth forbids the server's authentication method, {method}"
+        );
         ensure!(
             is_bound || self.channel_binding != "require",
             "channel_binding=require needs TLS and SCRAM-SHA-256-PLUS, but the server's authentication method is {method}, without binding"

@@ -37,7 +37,8 @@ pub(crate) struct Tools {
     /// The built program hollowcast; only movies, network and Node do without it
     #[arg(long, value_name = "PROGRAM")]
     program: Option<PathBuf>,
-    /// Another program hollowcast, such as an older one, to compare with in starts, network, stream, files and releases; the pages do not get its figures
+    /// Another program hollowcast, such as an older one, to compare with in starts, network, stream, files and
+    /// releases; the pages do not get its figures
     #[arg(long, value_name = "PROGRAM")]
     pub(crate) baseline: Option<PathBuf>,
     /// The built addon for Node, which is left out without it

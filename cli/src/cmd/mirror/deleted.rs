@@ -33,5 +33,7 @@ pub(super) async fn note_missing(from: &Store, listing: &Listing, to: &Store) {
 }
 
 fn warn(error: &Error) {
-    message(format_args!("warning: cannot tell consumers of the mirror which datasets were deleted: {error}"));
+    message(format_args!(
+        "warning: cannot tell consumers of the mirror which datasets were deleted: {error}"
+    ));
 }

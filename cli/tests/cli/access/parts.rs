@@ -76,7 +76,8 @@ fn only_answer(group: &[(Service, Port)], id: u64) -> (usize, Answer) {
     answers.remove(0)
 }
 
-/// An instance with part 1/2 of the items in version 3, and the keys that it has and lacks. Version 1 allows no partitions.
+/// An instance with part 1/2 of the items in version 3, and the keys that it has and lacks. Version 1 allows no
+/// partitions.
 fn half(sandbox: &Sandbox) -> (Service, Port, Vec<u64>, Vec<u64>) {
     publish(sandbox, 1, &[]);
     publish(sandbox, 2, &["--parts=2"]);
@@ -269,7 +270,10 @@ mod busy {
             RunResult::from(serve(&sandbox, &arguments).run_to_end())
         };
         assert!(
-            check("--part=3/16 --partial-type=Item").succeeds().stdout.ends_with("holds partition 3/16 of Item\n")
+            check("--part=3/16 --partial-type=Item")
+                .succeeds()
+                .stdout
+                .ends_with("holds partition 3/16 of Item\n")
         );
         for (arguments, reason) in [
             ("--part=4/4 --partial-type=Item", "counted from 0 to 3"),

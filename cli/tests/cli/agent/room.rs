@@ -42,7 +42,8 @@ impl Hoarder {
         hoarder
     }
 
-    /// Closing a file would not end its lock while another test is starting a child, which has a copy of the descriptor.
+    /// Closing a file would not end its lock while another test is starting a child, which has a copy of the
+    /// descriptor.
     fn let_go(&mut self) {
         self.views.drain(..self.views.len() - 1).flatten().for_each(|file| file.unlock().unwrap());
     }

@@ -7,7 +7,9 @@ use crate::support::{Sandbox, compiled_schema};
 fn a_loss_is_accepted_once_until_the_column_returns() {
     let sandbox = dataset("1.csv", "id,price,fax\n1,5,x\n", &[]);
     sandbox.publish("2.csv", "id,price\n1,5\n", &[]).fails(3, &["columns: fax;", "--fill fax=COLUMN"]);
-    sandbox.publish("2.csv", "id,price\n1,5\n", &["--allow-missing"]).fails(0, &["no longer populates Item.fax"]);
+    sandbox
+        .publish("2.csv", "id,price\n1,5\n", &["--allow-missing"])
+        .fails(0, &["no longer populates Item.fax"]);
     assert_eq!(sandbox.publish("3.csv", "id,price\n1,6\n", &[]).succeeds().stderr, "");
     sandbox.publish("4.csv", "id,net\n1,6\n", &[]).fails(3, &["columns: price, and", "--fill price=net;"]);
     assert_eq!(unfilled(&sandbox), ["Item.fax"]);

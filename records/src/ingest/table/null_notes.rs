@@ -31,8 +31,10 @@ impl Cells<'_> {
         let is_text = kind.map_or(seen.shape.text.seen(), |kind| kind == Kind::Text);
         let is_for_all = self.source.table().nulls.contains(&cell.text);
         (is_text && is_for_all && cell.text.chars().all(char::is_alphanumeric)).then(|| {
-            let facts =
-                format!("column {name} has strings, and {} becomes null; if it is a string, ", self.cite(cell));
+            let facts = format!(
+                "column {name} has strings, and {} becomes null; if it is a string, ",
+                self.cite(cell)
+            );
             Message::new(facts)
                 + Advice::NullWord(format!("COLUMN={}", cell.text))
                 + " for each other column instead"

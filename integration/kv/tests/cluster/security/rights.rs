@@ -101,7 +101,10 @@ async fn a_feed_publishes_its_namespaces_and_changes_nothing_else() -> Result<()
     // This feed asks for all namespaces. It must leave the dataset to the next one.
     let greedy = cluster.feed("./dataset", &[ca, certificate, key]).await?;
     eventually(async || {
-        ensure!(greedy.process.log()?.contains("a feed needs the permission `feed`"), "the feed is not refused");
+        ensure!(
+            greedy.process.log()?.contains("a feed needs the permission `feed`"),
+            "the feed is not refused"
+        );
         Ok(())
     })
     .await?;

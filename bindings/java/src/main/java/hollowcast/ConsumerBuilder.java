@@ -122,7 +122,8 @@ public final class ConsumerBuilder {
      */
     public ConsumerBuilder pace(Duration shortest) {
         if (shortest.isNegative()) {
-            throw new IllegalArgumentException("the minimum refresh interval is " + shortest + "; it must be zero or more");
+            throw new IllegalArgumentException(
+                    "the minimum refresh interval is " + shortest + "; it must be zero or more");
         }
         return say("pace", Long.toString(shortest.toMillis()));
     }
