@@ -261,14 +261,18 @@ bench-sizes: ## Measure many types, records, versions and log entries, and large
 bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapshot every 32 and every 128 versions; RECORDS=1000000
 	cargo bench --profile examples --locked -p hollowcast-benches --bench sizes -- --uploads $(or $(RECORDS),1000000)
 
+# With PACKAGED=yes, it measures the CLI and the extensions that `make dist` has built for Linux.
+rivals: CROSS = $(TARGET_DIR)/cross/$(shell uname -m)-unknown-linux
+rivals: PROGRAMS = $(if $(PACKAGED),$(CROSS)-musl,$(TARGET_DIR))/release
+rivals: LIBRARIES = $(if $(PACKAGED),$(CROSS)-gnu,$(TARGET_DIR))/release
 rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; PARTS="files releases" chooses parts, OPTIONS=--help lists them and the options
 	scripts/servers.sh hollow sparkey duckdb releases $(if $(filter addresses,$(or $(PARTS),addresses)),geoip maxmind) \
 		$(if $(filter starts everyday cycle,$(or $(PARTS),starts)),cities) $(if $(filter network cycle,$(or $(PARTS),network)),versitygw) \
 		$(if $(filter service,$(or $(PARTS),service)),redis) $(if $(filter stream,$(or $(PARTS),stream)),kafka)
-	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli -p hollowcast-node -p hollowcast-python \
-		--no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services,hollowcast-cli/kafka-source
-	$(TARGET_DIR)/release/hollowcast-rivals --program $(TARGET_DIR)/release/hollowcast --addon $(TARGET_DIR)/release/libhollowcast_node.$(LIBRARY_SUFFIX) \
-		--extension $(TARGET_DIR)/release/libhollowcast_python.$(LIBRARY_SUFFIX) --servers $(SERVERS) \
+	cargo build --release --locked -p hollowcast-rivals $(if $(PACKAGED),,-p hollowcast-cli -p hollowcast-node -p hollowcast-python \
+		--no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services,hollowcast-cli/kafka-source)
+	$(TARGET_DIR)/release/hollowcast-rivals --program $(PROGRAMS)/hollowcast --addon $(LIBRARIES)/libhollowcast_node.$(LIBRARY_SUFFIX) \
+		--extension $(LIBRARIES)/libhollowcast_python.$(LIBRARY_SUFFIX) --servers $(SERVERS) \
 		--hollow $(SERVERS)/hollow/hollow.jar --sparkey $(SERVERS)/sparkey --duckdb $(SERVERS)/duckdb \
 		--geoip $(SERVERS)/geoip --maxmind $(SERVERS)/maxmind/maxmind-db.jar \
 		--releases cli/airports=icao --releases $(SERVERS)/releases/emojibase=hexcode --releases $(SERVERS)/releases/browsers=id \
