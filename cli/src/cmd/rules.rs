@@ -29,9 +29,9 @@ const TRIED_RECORDS: u64 = 10_000_000;
 /// Show, set and remove the validation rules that all writers must pass
 ///
 /// This command takes the same validation options as `publish`, and adds them to the stored rules. A new limit replaces
-/// the previous limit for the same type or field. Commands, services, sources, Python and Spark obey the rules from
-/// their next version on, without a restart. Their own options add to the rules, and never loosen them. Rules do not
-/// apply to `rollback` and `pin`.
+/// the previous limit for the same type or field. Commands, services, sources, Python, Java, Go and Spark obey the
+/// rules from their next version on, without a restart. Their own options add to the rules, and never loosen them.
+/// Rules do not apply to `rollback` and `pin`.
 ///
 /// A limit that does not name a type applies to all types, in addition to any per-type limits. The command warns if
 /// this makes a per-type limit ineffective, or if a type is so small that a single record would exceed a limit.

@@ -23,7 +23,7 @@ pub(super) struct Overview {
     datasets: Vec<DatasetStatus>,
     /// Their recent events, newest first.
     events: Vec<DatasetEvent>,
-    /// The datasets of which this service holds a part; absent if there is none.
+    /// The datasets of which this service holds only one partition; absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     parts: Option<Vec<HeldPart>>,
     /// By dataset, the fields of indexes that the current version does not fill; absent if there is none.

@@ -15,17 +15,17 @@ use crate::read::ReadError;
 /// The header with the part that has a foreign key.
 const PART: HeaderName = HeaderName::from_static("hollowcast-part");
 
-/// Names the parts that have the keys of a request.
+/// Names the partitions that have the keys of a request.
 #[derive(Serialize, ToSchema)]
 pub(super) struct ForeignKeyAnswer {
     /// The reason, and what to do about it.
     error: String,
-    /// The version. Another one can have a new seed, which moves keys between the parts.
+    /// The version. Another version can have a new seed, which moves keys between the partitions.
     version: u64,
-    /// The part of the first key that this service does not hold, as in the header `Hollowcast-Part`.
+    /// The partition of the first key that this service does not hold, as in the header `Hollowcast-Part`.
     #[schema(example = "5/16")]
     part: String,
-    /// The part of each key, in the order of the request.
+    /// The partition of each key, in the order of the request.
     parts: Vec<String>,
 }
 
@@ -98,13 +98,13 @@ pub(super) enum Errors {
     /// The token is missing or wrong.
     #[response(status = 401)]
     WithoutToken(ErrorAnswer),
-    /// The request needs the right `history`, and the token has only `read`.
+    /// The request needs the permission `history`, and the token has only `read`.
     #[response(status = 403)]
     OnlyCurrent(ErrorAnswer),
-    /// There is no such dataset, version, type or key, or the token has no right to the dataset.
+    /// There is no such dataset, version, type or key, or the token has no access to the dataset.
     #[response(status = 404)]
     Unknown(ErrorAnswer),
-    /// The request needs all records of a type that this service holds only in part.
+    /// The request needs all records of a type of which this service holds only one partition.
     #[response(status = 501)]
     OnlyPart(ErrorAnswer),
     /// The dataset is still being loaded, the store does not answer, or the service has too much to do. `Retry-After` tells when to try again.

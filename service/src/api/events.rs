@@ -28,7 +28,7 @@ const RECHECK: Duration = Duration::from_millis(500);
 ///
 /// An event called `refreshed` follows when readers see another version. A client that reads slowly misses older events, never the newest.
 /// Its id is the `ETag` without quotes. If `Last-Event-ID` is not that of the current version, the first event comes at once.
-/// The stream ends when its token loses the right to the dataset.
+/// The stream ends when its token loses access to the dataset.
 #[utoipa::path(
     get, path = "/{dataset}/events", tag = "datasets",
     params(("dataset" = String, Path, description = "The name of the dataset", example = "airports")),

@@ -74,7 +74,7 @@ pub enum ReadError {
         /// The part of each key of the request.
         parts: Vec<Part>,
     },
-    /// The answer needs records of a type that this service holds only in part.
+    /// The answer needs records of a type of which this service holds only one partition.
     #[error("{0}")]
     OnlyPart(String),
     /// A parameter has a wrong form, such as text for the key of a type with numbers.

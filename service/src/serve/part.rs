@@ -16,7 +16,7 @@ use crate::read::Source;
 pub struct PartConfiguration {
     /// The number of parts; 0 if all types are whole.
     pub count: u32,
-    /// The number of this instance in its group, from 0. It holds the part `ordinal` modulo `count`.
+    /// The number of this instance in its group, from 0. It holds the partition `ordinal` modulo `count`.
     pub ordinal: u32,
     /// The types that are held in part, as `DATASET/TYPE`, or as `TYPE` if there is only one dataset.
     pub types: Vec<String>,
