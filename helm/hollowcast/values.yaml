@@ -7,7 +7,7 @@ url: ""
 # The image that you built with the Dockerfile of the repository, such as registry.example.com/hollowcast:TAG
 image: ""
 
-# Announces new versions within milliseconds: nats://nats.example.com or kafka://kafka.example.com:9092. Without it, readers look for them every 10 seconds.
+# Announces new versions within milliseconds: nats://nats.example.com or kafka://kafka.example.com:9092. Without it, consumers look for them every 10 seconds.
 # Keep passwords out of it: put NATS_PASSWORD or KAFKA_PASSWORD, or else the whole URL as HOLLOWCAST_BUS, into the `secrets` of each role.
 bus: ""
 
@@ -23,16 +23,16 @@ trustConfigMap: ""
 env: []
 #  - { name: AWS_REGION, value: eu-central-1 }
 
-# Readers keep the datasets in memory and answer over HTTP, for programs and for people.
+# Readers are instances of `hollowcast serve`. They keep the datasets in memory and answer over HTTP, for programs and for people.
 reader:
   enabled: true
 
   # Deployment: as many readers as you choose. DaemonSet: one on each node, which answers the pods of its node.
-  # StatefulSet: each reader holds one part, as `config.part` says, and `replicas` is the number of readers for each part.
+  # StatefulSet: each reader holds one partition, as `config.part` says, and `replicas` is the number of readers for each partition.
   kind: Deployment
   # null leaves the number in a Deployment to an autoscaler of your own, such as KEDA.
   replicas: 3
-  # A HorizontalPodAutoscaler for a Deployment, in place of `replicas`. The target is a share of the CPU request.
+  # A HorizontalPodAutoscaler for a Deployment, in place of `replicas`. The target is a percentage of the CPU request.
   autoscaling:
     enabled: false
     minReplicas: 3
@@ -53,13 +53,13 @@ reader:
   # Existing Secrets whose keys become environment variables, such as AWS_ACCESS_KEY_ID or NATS_PASSWORD.
   # HOLLOWCAST_HTTP_TOKEN is a token that all requests then need.
   secrets: []
-  # An existing Secret with the key tokens.toml: named tokens with rights for each dataset, as in docs/http.md. Changes need no restart.
+  # An existing Secret with the key tokens.toml: named tokens with permissions for each dataset, as in docs/http.md. Changes need no restart.
   tokensSecret: ""
   # An existing Secret with tls.crt and tls.key, for example from cert-manager. The Service then has port 443.
   # With either Secret, probes and metrics use port 9090 of the pods.
   tlsSecret: ""
 
-  # More settings of the read service, with the keys of service/serve.toml.
+  # More settings of `hollowcast serve`, with the keys of service/serve.toml.
   config: {}
   #  ready: { max_unconfirmed: 5m }
   #  refresh: { poll: 1s, poll_log: 1m, pace: 30s }
@@ -73,9 +73,9 @@ reader:
   # With true, readers also pack the rows of other datasets. That needs a volume on a disk, and 64 MiB of further memory.
   packed: false
 
-  # Memory: 1.25 times the datasets and 256 MiB; see docs/sizing.md. Too little makes lookups slow, because the system drops mapped data and reads it again.
-  # Disk: five times the datasets, if a version can replace all records.
-  # No limit for the processor: it is idle between refreshes, and a refresh should be short.
+  # Memory: 1.25 times the datasets, plus 256 MiB; see docs/sizing.md. Too little makes lookups slow, because the system drops mapped data and reads it again.
+  # Disk: five times the datasets, plus 256 MiB.
+  # No CPU limit: a reader is idle between refreshes, and a refresh should be short.
   resources:
     requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 2Gi }
     limits: { memory: 2Gi }
@@ -109,9 +109,9 @@ agent:
   datasets: []
   # With true, the agent also packs the rows of datasets without packed snapshots; see docs/packed.md.
   packed: false
-  # The size of the volume: five times the datasets. Old data stays up to half of it, and a version that does not fit is refused.
+  # The size of the volume: five times the datasets, plus 256 MiB. Old data stays up to half of it, and a version that does not fit is refused.
   size: 2Gi
-  # Memory: twice the datasets, because files count for the container that writes them.
+  # Memory: twice the datasets, plus 256 MiB, because files count for the container that writes them.
   resources:
     requests: { cpu: 50m, memory: 512Mi }
     limits: { memory: 2Gi }
@@ -143,7 +143,7 @@ producer:
   #  rollout: { plan: "canary:10m,10%:20m,100%" }
 
   # Memory: the dataset, mapped, the changes of a version, and some for each thread.
-  # There are as many threads as the limit has processors. Without one, as many as the request has, but at least 4. RAYON_NUM_THREADS in `env` changes that.
+  # There are as many threads as the limit has CPUs. Without a limit, as many as the request has, but at least 4. RAYON_NUM_THREADS in `env` changes that.
   resources:
     requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 2Gi }
     limits: { memory: 2Gi }
@@ -166,13 +166,13 @@ controller:
   enabled: false
   replicas: 2
 
-  # The account must be allowed to write. HOLLOWCAST_CHECK_<NAME>_TOKEN in a Secret is the token of a check.
+  # The account must be allowed to write. HOLLOWCAST_CHECK_<NAME>_TOKEN in a Secret is the token of a rollout gate.
   identity: ""
   serviceAccount: ""
   secrets: []
   signingKeySecret: ""
 
-  # The policy and its checks, with the keys of service/rollout.toml.
+  # The policy and its rollout gates, with the keys of service/rollout.toml.
   config: {}
   #  rollout: { plan: "canary:10m,10%:20m,100%" }
 
@@ -247,7 +247,7 @@ kv:
   # Or an existing Secret with ca.crt, tls.crt and tls.key. docs/reference/helm.md lists the DNS names that it needs.
   tlsSecret: ""
 
-  # The rights of certificates, as in docs/kv-security.md. The chart adds those of the nodes and the feed.
+  # The permissions of certificates, as in docs/kv-security.md. The chart adds those of the nodes and the feed.
   access:
     peers: []
     clients: []
@@ -322,7 +322,7 @@ networkPolicy:
   enabled: false
   # The peers that may reach the pods: your services, Prometheus, and the ingress controller. Empty: the whole cluster.
   from: []
-  # The peers that the pods may reach: the store, the bus, the source of the records, and the checks of rollouts. Empty: everything.
+  # The peers that the pods may reach: the store, the bus, the source of the records, and the endpoints of rollout gates. Empty: everything.
   # Also name the service that gives pods their credentials:
   #   Amazon  169.254.170.23/32 with Pod Identity, or else STS, best through an endpoint in the VPC
   #   Google  the metadata server: 169.254.169.254/32 with Dataplane V2, or else 169.254.169.252/32
