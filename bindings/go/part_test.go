@@ -139,5 +139,5 @@ func TestTheSampleOfAPart(t *testing.T) {
 	equal(t, hollowcast.Allocations(func() { _, _ = sales.PartOf(2, 1000) }), 0)
 
 	_, answer := replay(t, "sample-part", "", "")
-	contains(t, answer, "refuse it%20has%20only%20a%20part")
+	contains(t, answer, "refuse it%20has%20only%20one%20partition")
 }

@@ -407,7 +407,7 @@ mod tests {
     #[test]
     fn a_refusal_quotes_the_server_and_its_advice_fits_the_reason() {
         for (status, code, message, remedy, is_denied) in [
-            (403, "AccessDenied", "Access Denied", "rights to grant", true),
+            (403, "AccessDenied", "Access Denied", "permissions to grant", true),
             (
                 403,
                 "AccessDenied",

@@ -61,7 +61,7 @@ impl Settings {
             }
             let (own_user, place) = place.rsplit_once('@').unwrap_or(("", place));
             let (hosts, own_bucket) = place.split_once('/').unwrap_or((place, ""));
-            user = shared("logins", user, own_user)?;
+            user = shared("credentials", user, own_user)?;
             bucket = shared("buckets", bucket, own_bucket)?;
             query = shared("parameters", query, own_query)?;
             for host in hosts.split(',') {
@@ -275,12 +275,12 @@ mod tests {
             ("nats://a?nkey=x&secret=y", "position 2"),
             ("nats://a?tls_first=secret", "neither true nor false"),
             ("nats://a?inbox_prefix=secret.>", "wildcards"),
-            ("nats://ann:secret@a,nats://bo:secret@b", "different logins"),
+            ("nats://ann:secret@a,nats://bo:secret@b", "different credentials"),
             ("nats://a/x,nats://b/y", "different buckets"),
             ("nats://a?credential=x", "`credential` does not exist, only credentials, nkey, ca, cert, key"),
             ("nats://a?ca=", "`ca` has no value"),
             ("nats://a?cert=x", "`cert` and `key`"),
-            ("nats://ann:secret@a?nkey=x", "several logins"),
+            ("nats://ann:secret@a?nkey=x", "several kinds of credentials"),
             ("nats://ann:secret@a:b", "server 1"),
             ("ann:secret@a", "scheme"),
             ("nats://ann:secret?x@a", "expected nats://"),

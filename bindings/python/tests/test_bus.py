@@ -50,7 +50,7 @@ def test_a_refused_login_is_logged_and_measured(bus, publish_items, caplog):
     wrong = bus.replace("right", "hunter2")
     publish_items(1)
     with hollowcast.open("items", bus=wrong) as consumer:
-        until(lambda: "login" in caplog.text)
+        until(lambda: "refuses the credentials" in caplog.text)
         assert 'bus_failing{dataset="items"} 1' in hollowcast.Metrics(consumer).text()
     assert publish_items(2, bus=wrong).version == 2
     until(lambda: "could not be announced" in caplog.text)

@@ -241,7 +241,9 @@ fn files_that_a_reader_misses_are_written_again() {
     assert!(are_there(&reader.view()));
     fs::remove_dir_all(sandbox.state_directory().join("segments")).unwrap();
     reader.say("failed no%20such%20file");
-    assert!(reader.line().starts_with("error unavailable the%20reader%20cannot%20map%20version%203"));
+    assert!(
+        reader.line().starts_with("error unavailable the%20client%20library%20cannot%20map%20version%203")
+    );
     reader.say("refresh");
     let view = reader.view();
     assert!(view.version == 3 && view.files.len() > 3 && are_there(&view), "{view:?}");
@@ -350,7 +352,7 @@ fn only_a_reader_that_asks_for_a_part_gets_one() {
         ("range 0 2 Item", "needs%20partial-types"),
         ("needs partial-types\nrange 0 2", "at%20least%20one%20type"),
         ("needs partial-types\nrange -1 2 Item", "from%200"),
-        ("needs partial-types\nrange 0 3 Item", "number%20of%20parts"),
+        ("needs partial-types\nrange 0 3 Item", "number%20of%20partitions"),
     ] {
         let refusal = Reader::of_child(&sandbox, options).line();
         assert!(refusal.starts_with("error invalid ") && refusal.contains(reason), "{refusal}");

@@ -30,7 +30,10 @@ fn refusing_bus() -> String {
 fn a_refused_login_fails_the_check_of_a_consumer() {
     let checked = two_versions().run("check", &["--read-only", "--bus", &refusing_bus()]);
     checked.fails(3, &[]);
-    assert!(checked.stdout.contains("login") && !format!("{checked:?}").contains("hunter2"), "{checked:?}");
+    assert!(
+        checked.stdout.contains("refuses the credentials") && !format!("{checked:?}").contains("hunter2"),
+        "{checked:?}"
+    );
 }
 
 #[test]

@@ -47,7 +47,7 @@ mod busy {
     fn a_login_that_is_taken_for_the_host_stays_secret() {
         let (url, login) = (format!("http://{}/airports", failing(400)), failing(407));
         let proxy = format!("http://{login}/sesame@127.0.0.1:1");
-        let output = output_with("needs percent-encoding", &[&url], &[("ALL_PROXY", &proxy)]);
+        let output = output_with("need percent-encoding", &[&url], &[("ALL_PROXY", &proxy)]);
         assert!(!output.contains(&login), "{output}");
     }
 

@@ -31,7 +31,7 @@ impl Readiness {
             rights: StoreRights::default(),
             wording: Mutex::new(command_line),
             takeover: Mutex::new(Some(format!(
-                "the log and the newest version of {dataset} are being tried"
+                "the log and the newest version of {dataset} are being tested"
             ))),
             following: Mutex::default(),
         }

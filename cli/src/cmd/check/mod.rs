@@ -110,7 +110,7 @@ fn print_results(trials: &Trials, is_json: bool) -> Result<()> {
     }
     let rows = trials.rows();
     if !rows.is_empty() {
-        print_table(&["RIGHT", "NEEDED BY", "RESULT"], &[], rows)?;
+        print_table(&["PERMISSION", "NEEDED BY", "RESULT"], &[], rows)?;
     }
     if let Some(source) = credentials {
         print(format!("credentials: {source}\n").as_bytes())?;

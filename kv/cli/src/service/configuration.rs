@@ -255,7 +255,7 @@ mod tests {
             ("shards.1 = [1, 2]", "shards.1: node 2 is not in [nodes]"),
             ("listen = '10.0.0.1:7400'", "or set tls.allow_plaintext"),
             ("tls.ca = 'a'\ntls.key = 'b'", "tls.certificate: ca, certificate and key"),
-            ("access.peers = ['a']", "rights need certificates"),
+            ("access.peers = ['a']", "permissions need certificates"),
             ("[[access.clients]]\nname = 'a'\nreed = []", "unknown field `reed`"),
             ("sync_delay = '101ms'", "sync_delay: expected at most 100ms"),
             ("copy_rate = 0", "nonzero"),
