@@ -123,7 +123,7 @@ public final class ConsumerBuilder {
     public ConsumerBuilder pace(Duration shortest) {
         if (shortest.isNegative()) {
             throw new IllegalArgumentException(
-                    "the minimum refresh interval is " + shortest + "; it must be zero or more");
+                    "pace: the minimum refresh interval is " + shortest + "; it must be zero or more");
         }
         return say("pace", Long.toString(shortest.toMillis()));
     }
