@@ -73,8 +73,7 @@ impl VersionLoader {
     }
 
     /// Tells whether a state with these `forms` is returned before its slots and fingerprints are checked. The caller
-    /// must
-    /// then [check its snapshot](crate::state::State::check_snapshot).
+    /// must then [check its snapshot](crate::state::State::check_snapshot).
     pub(super) fn defers_check_of(&self, forms: NeededForms) -> bool {
         // Only the manifest has the fingerprints of a part, and they are those after the deltas.
         let is_whole = self.filter.part().is_none();

@@ -76,8 +76,7 @@ fn only_answer(group: &[(Service, Port)], id: u64) -> (usize, Answer) {
     answers.remove(0)
 }
 
-/// An instance with part 1/2 of the items in version 3, and the keys that it has and lacks. Version 1 allows no
-/// partitions.
+/// An instance with part 1/2 of the items in version 3, and the keys that it has and lacks. Version 1 allows no parts.
 fn half(sandbox: &Sandbox) -> (Service, Port, Vec<u64>, Vec<u64>) {
     publish(sandbox, 1, &[]);
     publish(sandbox, 2, &["--parts=2"]);
