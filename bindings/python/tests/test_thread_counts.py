@@ -112,7 +112,7 @@ print(consume().refresh())
     result = run([sys.executable, "-c", PRELUDE + program], limited)
     assert result.stdout.startswith("cannot start threads: "), result
     assert (result.stdout.splitlines()[-1], result.stderr) == ("1", "")
-    for words in "watch items", "publish items items.csv", "get items 7", "mirror items copy":
+    for words in "watch items", "publish items items.csv", "get items 7", "mirror items copy/items":
         result = run([os.environ["COMMAND_LINE"], *words.split()], limited | {"TOKIO_WORKER_THREADS": "2"})
         assert "cannot start threads: " in result.stderr and "panicked" not in result.stderr, result
 
