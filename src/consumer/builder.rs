@@ -265,8 +265,9 @@ impl ConsumerBuilder {
 
     /// Joins the [fleet](crate::fleet) under the name of the program, which all its instances share. Default: "", no member.
     ///
-    /// A member reports its version and its trouble. If its process dies twice while it loads a version or within a minute of serving it, it starts with the version before
-    /// (keeps semantics 33); this needs a state directory. A panic is a death, and so is every end of the process before the consumer is dropped or has
+    /// A member reports its version and its trouble. If its process dies twice while it loads a version or within a
+    /// minute of serving it, it starts with the version before (keeps semantics 33); this needs a state directory. A
+    /// panic is a death, and so is every end of the process before the consumer is dropped or has
     /// [left](Consumer::leave).
     #[must_use]
     pub fn name(mut self, name: impl Into<String>) -> Self {
