@@ -38,7 +38,7 @@ final class OldFiles {
     }
 
     /** Returns false if the file is unmapped, or if this JVM leaves that to the garbage collector. */
-    private static boolean unload(ByteBuffer file) {
+    static boolean unload(ByteBuffer file) {
         try {
             if (file != null && Runtime.version().feature() >= 21) {
                 Class<?> segment = Class.forName("java.lang.foreign.MemorySegment");
@@ -48,8 +48,10 @@ final class OldFiles {
             }
             return file != null;
         } catch (Throwable refused) {
+            boolean lacksModule = Runtime.version().feature() < 21 && refused instanceof ClassNotFoundException;
+            String remedy = lacksModule ? "; add the module jdk.unsupported, or use Java 21 or newer" : "";
             System.getLogger("hollowcast").log(System.Logger.Level.WARNING,
-                    "old rows stay in memory until a garbage collection finds them unused: " + refused);
+                    "old rows stay in memory until a garbage collection finds them unused: " + refused + remedy);
             return false;
         } finally {
             Reference.reachabilityFence(file);
