@@ -1,6 +1,7 @@
 // The corpus compares the answers with plain rows. The metric of resident bytes tells whether plain rows were read.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { Dataset, until } from "./fixture.mjs";
@@ -18,7 +19,8 @@ const ITEMS = Array.from({ length: 4000 }, (_, id) => ({
 /** TMPDIR may be on tmpfs. */
 function folderIn(t, parent) {
   const folder = mkdtempSync(`${parent}/hollowcast-`);
-  t.after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+  // The background check of a closed consumer can still write a note. Unlike rmSync, rm lists the folder on each retry.
+  t.after(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }));
   return folder;
 }
 
