@@ -1,22 +1,14 @@
 #!/usr/bin/env bash
 # The version of Hollowcast is workspace.package.version in Cargo.toml. Some files cannot refer to it, and repeat it.
 #   scripts/version.sh            prints the version
-#   scripts/version.sh --check    fails if a file repeats another number, or if Cargo would read the number as a breaking change
-#   scripts/version.sh 0.2.7      sets the number in all these files
+#   scripts/version.sh --check    fails if a file repeats another number
+#   scripts/version.sh 0.3.1      sets the number in all these files
 # shellcheck disable=SC2317 # each_copy calls the actions.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 number='[0-9]+\.[0-9]+\.[0-9]+'
 version=$(sed -nE "s/^version = \"($number)\"\$/\\1/p" Cargo.toml)
 result=0
-# Programs keep working with every later release, so a dependency on 0.2.0 must accept them all.
-compatible=0.2
-
-refuse_breaking_number() {
-    [[ $version != "$compatible".* ]] || return 0
-    echo "Cargo reads $version as a breaking change from $compatible.0; choose a number that begins with $compatible." >&2
-    exit 1
-}
 
 # each_copy ACTION: calls ACTION with each file that has the number, and with a pattern for the text before it.
 each_copy() {
@@ -45,7 +37,7 @@ check() {
     result=1
 }
 
-# Our crates use each other's hidden items, which may change in any release.
+# Our crates use each other's modules `internal`, which may change in any release.
 check_pins() {
     git grep -nE '^hollowcast[a-z-]* = [{].*version = "[^=]' -- '*Cargo.toml' >&2 || return 0
     echo "the dependencies above must have version = \"=$version\"" >&2
@@ -61,16 +53,14 @@ update() {
 if [ $# = 0 ]; then
     echo "$version"
 elif [ "$1" = --check ]; then
-    refuse_breaking_number
     each_copy check
     check_pins
 elif [[ $1 =~ ^$number$ ]]; then
     version=$1
-    refuse_breaking_number
     each_copy update
     cargo update --workspace --quiet
 else
-    echo "expected --check or a version such as 0.2.7, found $1" >&2
+    echo "expected --check or a version such as 0.3.1, found $1" >&2
     result=2
 fi
 exit "$result"
