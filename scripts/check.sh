@@ -27,7 +27,7 @@ suite_lints() {
     step "version number" scripts/version.sh --check
     step "each test has a suite" each_test_has_a_suite
     step "table of folders and suites" scripts/changed-suites.sh --check
-    step "selection and cache of CI" python3 -B tests/ci/test_ci.py
+    step "selection and cache of CI" python3 -B integration/ci/test_ci.py
     step "planted bugs still apply" planted_bugs_apply
     # Without advisories, because `cargo deny` downloads their database.
     step "licences and bans" "$tools/cargo-deny/cargo-deny" --log-level error check licenses bans sources
@@ -155,12 +155,12 @@ suite_readers() {
     tests "addon for Node.js" --test addon --test cli -- node_loads_the_addon
     step "readers for Go, Java and Node.js" scripts/readers.sh
     step "build of the objects in Rust" cargo build --locked --workspace --example objects
-    step "objects across Rust, Go, Java and Python" bindings/corpus/objects/run.sh "$target/debug"
+    step "objects across Rust, Go, Java and Python" integration/corpus/objects/run.sh "$target/debug"
     step "build of the probe for names" cargo build --locked --workspace --example names-probe
-    step "names of fields in all languages" python3 -B tests/names/table.py "$target/debug"
+    step "names of fields in all languages" python3 -B integration/names/table.py "$target/debug"
     if is_short; then return; fi
     step "build of the probe for settings" cargo build --locked --workspace --example settings-probe
-    step "settings in all languages" python3 -B tests/settings/table.py "$target/debug"
+    step "settings in all languages" python3 -B integration/settings/table.py "$target/debug"
 }
 
 suite_columns() {
@@ -170,7 +170,7 @@ suite_columns() {
     local options=("$target/debug")
     if is_short; then options+=(--writers --histories 1); fi
     step "build of the probe in Rust" cargo build --locked --workspace --example columns-probe
-    step "changes of columns with all writers and readers" python3 -B tests/columns/run.py "${options[@]}"
+    step "changes of columns with all writers and readers" python3 -B integration/columns/run.py "${options[@]}"
 }
 
 suite_deployment() {
@@ -318,21 +318,21 @@ planted_bugs_apply() {
 scripts_pass_their_linters() {
     local -x MYPYPATH=""
     "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,fuzz,python-tool,readers,rustc-for-tests,setup,small-disk,spark,test-one,version}.sh scripts/dist/*.sh fuzz/instrument.sh \
-        tests/released/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/java/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/java/*.sh integration/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
-    "$python_tool" ruff check --quiet --no-cache scripts tests/{ci,columns,names,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,kafka,logins,portable,production,servers} || return
+    "$python_tool" ruff check --quiet --no-cache scripts tests/released integration/{ci,columns,names,settings} helm integration/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,kafka,logins,portable,production,servers} || return
     (cd tests/released && "${mypy[@]}" ./*.py rust/*.py) || return
-    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py bindings/corpus/objects/python/*.py tests/settings/*.py || return
-    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/columns/*.py || return
-    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/names/*.py || return
+    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py integration/corpus/objects/python/*.py integration/settings/*.py || return
+    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/columns/*.py || return
+    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/names/*.py || return
     "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/{.,everyday}/*.py integration/{logins,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} integration/kafka/tests/source/protobuf/oracle.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent --ignore-missing-imports --allow-subclassing-any benches/rivals/everyday/python || return
     "${mypy[@]}" --ignore-missing-imports integration/frameworks/*.py || return
-    (cd bindings/corpus && "${mypy[@]}" ./*.py)
+    (cd integration/corpus && "${mypy[@]}" ./*.py)
 }
 
 # step NAME COMMAND...

@@ -11,7 +11,7 @@ suffix=so
 if [ "$(uname)" = Darwin ]; then suffix=dylib; fi
 
 corpus() {
-    python3 -B bindings/corpus/corpus.py --seeds "${SEEDS:-5}" --only "${HISTORIES:-}" "$@"
+    python3 -B integration/corpus/corpus.py --seeds "${SEEDS:-5}" --only "${HISTORIES:-}" "$@"
 }
 
 go_reader() {
@@ -20,7 +20,7 @@ go_reader() {
     CGO_ENABLED=0 go -C bindings/go build -buildvcs=false -o "$target/go-corpus" ./internal/corpus
     corpus "$target/go-corpus"
     corpus --packed "$target/go-corpus"
-    bindings/corpus/accessors/run.sh go
+    integration/corpus/accessors/run.sh go
 }
 
 java_reader() {
@@ -30,9 +30,9 @@ java_reader() {
     local reader=(java -XX:TieredStopAtLevel=1 -cp bindings/java/target/classes:bindings/java/target/test-classes hollowcast.Corpus)
     corpus "${reader[@]}"
     corpus --packed "${reader[@]}"
-    bindings/corpus/accessors/run.sh java
-    javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" examples/languages/Follow.java tests/settings/Probe.java
-    javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" tests/names/Probe.java
+    integration/corpus/accessors/run.sh java
+    javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" examples/languages/Follow.java integration/settings/Probe.java
+    javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" integration/names/Probe.java
 }
 
 node_reader() {
@@ -46,8 +46,8 @@ node_reader() {
     node --test "$limit" --test-reporter spec bindings/node/test/*.test.mjs
     corpus node bindings/node/test/corpus.mjs
     corpus --packed node bindings/node/test/corpus.mjs
-    bindings/corpus/accessors/run.sh ts
-    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages tests/settings tests/columns tests/names benches/rivals/everyday
+    integration/corpus/accessors/run.sh ts
+    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages integration/settings integration/columns integration/names benches/rivals/everyday
 }
 
 python_reader() {

@@ -165,7 +165,7 @@ type puppet struct {
 // newPuppet returns when its consumer shows the sample of format 1.
 func newPuppet(t *testing.T, options ...hollowcast.Option) *puppet {
 	p := &puppet{T: t, folder: t.TempDir()}
-	equal(t, os.CopyFS(p.folder, os.DirFS("../corpus/sample")), nil)
+	equal(t, os.CopyFS(p.folder, os.DirFS("../../integration/corpus/sample")), nil)
 	view, err := os.ReadFile(filepath.Join(p.folder, "view.txt"))
 	equal(t, err, nil)
 	p.view = string(view)

@@ -122,7 +122,7 @@ func TestMistakesWithParts(t *testing.T) {
 	equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
 }
 
-// The sample holds the sales 1 and 4 of ../corpus/sample.sh.
+// The sample holds the sales 1 and 4 of ../../integration/corpus/sample.sh.
 func TestTheSampleOfAPart(t *testing.T) {
 	consumer, _ := replay(t, "sample-part", "", "", hollowcast.Part(1, 2, "Sale"))
 	sales := consumer.State().Table("Sale")

@@ -17,7 +17,7 @@ import (
 	"hollowcast/internal/lines"
 )
 
-const packedSample = "../corpus/sample-packed"
+const packedSample = "../../integration/corpus/sample-packed"
 
 func readFile(t testing.TB, path ...string) []byte {
 	content, err := os.ReadFile(filepath.Join(path...))

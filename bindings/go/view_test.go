@@ -19,7 +19,7 @@ import (
 func replay(t *testing.T, sample, before, after string, options ...hollowcast.Option) (*hollowcast.Consumer, string) {
 	t.Helper()
 	folder := t.TempDir()
-	equal(t, os.CopyFS(folder, os.DirFS("../corpus/"+sample)), nil)
+	equal(t, os.CopyFS(folder, os.DirFS("../../integration/corpus/"+sample)), nil)
 	view, err := os.ReadFile(filepath.Join(folder, "view.txt"))
 	equal(t, err, nil)
 	socket := filepath.Join(folder, "agent.sock")
@@ -55,7 +55,7 @@ func replay(t *testing.T, sample, before, after string, options ...hollowcast.Op
 	return consumer, <-answers
 }
 
-// The expected values are the input in ../corpus/sample.sh.
+// The expected values are the input in ../../integration/corpus/sample.sh.
 func TestTheSampleOfFormat1(t *testing.T) {
 	consumer, _ := replay(t, "sample", "\ntable ", "\nlater line\ntable ")
 	state := consumer.State()

@@ -50,7 +50,7 @@ unpack() {
     cd "$work/$commit"
     git -C "$root" archive "$commit" bindings/{corpus,go,java} | tar -x
     old=$PWD/bindings code=$1/code
-    "$root/bindings/corpus/accessors/publish.sh" "$old/corpus/accessors" 2
+    "$root/integration/corpus/accessors/publish.sh" "$old/corpus/accessors" 2
     # The programs of 0.2.0 and later also read a second dataset, and compare Jackson's output with an export.
     local inputs=$old/corpus/accessors
     if [ -e "$inputs/films.capnp" ]; then
@@ -66,7 +66,7 @@ corpus() {
     else
         python3 -B "$old/corpus/corpus.py" --only indexes "$@"
     fi
-    python3 -B "$root/bindings/corpus/corpus.py" --only stored_addresses "$@"
+    python3 -B "$root/integration/corpus/corpus.py" --only stored_addresses "$@"
 }
 
 go_programs() {

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # write-code.sh PROGRAM FOLDER: lets a `hollowcast` generate Go, Java and TypeScript into FOLDER/code, for the datasets and
-# programs of bindings/corpus/accessors.
+# programs of integration/corpus/accessors.
 set -euo pipefail
 program=$(realpath "$1") code=$(realpath -m "$2/code")
-accessors=$(realpath "$(dirname "$0")/../../bindings/corpus/accessors")
+accessors=$(realpath "$(dirname "$0")/../../integration/corpus/accessors")
 [ ! -e "$code" ] || { echo "$code exists, and released code never changes" >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

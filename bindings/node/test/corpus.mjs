@@ -1,4 +1,4 @@
-// Answers the questions of bindings/corpus/corpus.py.
+// Answers the questions of integration/corpus/corpus.py.
 import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import { open, stringify } from "hollowcast";

@@ -9,7 +9,7 @@ const skip = process.platform !== "linux";
 async function onLargeMachine(t, source) {
   const dataset = await movies(new Dataset(t), "one");
   const library = join(dataset.folder, "machine.so");
-  await run("cc", ["-shared", "-fPIC", join(PACKAGE, "../corpus/large_machine.c"), "-ldl", "-o", library]);
+  await run("cc", ["-shared", "-fPIC", join(PACKAGE, "../../integration/corpus/large_machine.c"), "-ldl", "-o", library]);
   const count = 'const count = () => require("node:fs").readdirSync("/proc/self/task").length;';
   return dataset.scriptBehind(["env", "-u", "RAYON_NUM_THREADS", `LD_PRELOAD=${library}`], count + source);
 }

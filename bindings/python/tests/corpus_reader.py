@@ -1,4 +1,4 @@
-"""Answers the questions of bindings/corpus/corpus.py, and repeats each read with a random selection of fields."""
+"""Answers the questions of integration/corpus/corpus.py, and repeats each read with a random selection of fields."""
 
 import base64
 import ctypes

@@ -35,7 +35,7 @@ def test_histories_of_intervals_give_the_answers_of_a_scan(repository):
     reader = [sys.executable, Path(__file__).with_name("corpus_reader.py")]
     options = ["--seeds", os.environ.get("SEEDS", "3"), "--only", os.environ.get("HISTORIES", "intervals")]
     environment = os.environ | {"HOLLOWCAST_PROGRAM": os.environ["COMMAND_LINE"]}
-    command = [sys.executable, "-B", repository / "bindings/corpus/corpus.py", *options, *reader]
+    command = [sys.executable, "-B", repository / "integration/corpus/corpus.py", *options, *reader]
     assert "intervals, seed 0" in subprocess.check_output(command, env=environment, text=True)
 
 

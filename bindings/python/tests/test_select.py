@@ -100,5 +100,5 @@ def test_each_kind_of_field_equals_the_export(repository):
     reader = [sys.executable, Path(__file__).with_name("corpus_reader.py")]
     options = ["--packed", "--only", "every_field"]
     environment = os.environ | {"HOLLOWCAST_PROGRAM": os.environ["COMMAND_LINE"]}
-    command = [sys.executable, "-B", repository / "bindings/corpus/corpus.py", *options, *reader]
+    command = [sys.executable, "-B", repository / "integration/corpus/corpus.py", *options, *reader]
     assert "answers equal" in subprocess.check_output(command, env=environment, text=True)

@@ -33,7 +33,7 @@ def machine(repository, command):
     """Publishes `items`, and returns the environment of the large machine."""
     Path("items.csv").write_text("id,price\n" + "".join(f"{id},1\n" for id in range(5000)))
     command("publish", "items", "items.csv", "--type=Item", "--key=id", "--state-dir=writer")
-    source, library = repository / "bindings/corpus/large_machine.c", Path("machine.so").absolute()
+    source, library = repository / "integration/corpus/large_machine.c", Path("machine.so").absolute()
     subprocess.check_call(["cc", "-shared", "-fPIC", source, "-ldl", "-o", library])
     chosen = "RAYON_NUM_THREADS", "TOKIO_WORKER_THREADS"
     inherited = {name: value for name, value in os.environ.items() if name not in chosen}

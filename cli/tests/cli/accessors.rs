@@ -1,4 +1,4 @@
-//! `generate`. bindings/corpus/accessors compiles and runs the code in each language.
+//! `generate`. integration/corpus/accessors compiles and runs the code in each language.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The program in Rust for `bindings/corpus/objects/run.sh`. Those in Go and Java draw the same objects from a seed.
+//! The program in Rust for `integration/corpus/objects/run.sh`. Those in Go and Java draw the same objects from a seed.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;

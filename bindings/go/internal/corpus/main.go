@@ -1,4 +1,4 @@
-// Command corpus answers the questions of bindings/corpus/corpus.py with the Go reader.
+// Command corpus answers the questions of integration/corpus/corpus.py with the Go reader.
 package main
 
 import (

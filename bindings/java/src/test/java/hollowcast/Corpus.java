@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.Random;
 
 /**
- * Answers the questions of bindings/corpus/corpus.py, which compares the records with {@code export}. It also reads
+ * Answers the questions of integration/corpus/corpus.py, which compares the records with {@code export}. It also reads
  * random fields of the same records into classes, and fails if these differ from its answer.
  */
 final class Corpus {

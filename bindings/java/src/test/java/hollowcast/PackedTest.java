@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 class PackedTest extends Fixture {
-    private static final Path SAMPLE = Path.of("../corpus/sample-packed").toAbsolutePath();
+    private static final Path SAMPLE = Path.of("../../integration/corpus/sample-packed").toAbsolutePath();
 
     private final Mappings mappings = new Mappings(new Collector());
 

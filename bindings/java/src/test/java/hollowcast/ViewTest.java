@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Replays the recorded sample of format 1. The expected values are the input in ../corpus/sample.sh. */
+/** Replays the recorded sample of format 1. The expected values are the input in ../../integration/corpus/sample.sh. */
 class ViewTest extends Fixture {
-    private Path sample = Path.of("../corpus/sample").toAbsolutePath();
+    private Path sample = Path.of("../../integration/corpus/sample").toAbsolutePath();
     private UnaryOperator<ConsumerBuilder> options = builder -> builder;
     private final CompletableFuture<String> answer = new CompletableFuture<>();
 

@@ -4,4 +4,4 @@ go 1.24
 
 require hollowcast v0.0.0
 
-replace hollowcast => ../../../go
+replace hollowcast => ../../../../bindings/go

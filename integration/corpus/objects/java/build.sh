@@ -5,6 +5,6 @@ here=$(dirname "$0")
 mkdir -p "$1"
 out=$(realpath "$1")
 javac -J-XX:TieredStopAtLevel=1 -encoding utf8 -Xlint:all -Werror -d "$out/classes" \
-    "$here"/../../../java/src/main/java/hollowcast/*.java "$here/Samples.java"
+    "$here"/../../../../bindings/java/src/main/java/hollowcast/*.java "$here/Samples.java"
 printf '#!/usr/bin/env bash\nexec %q -XX:TieredStopAtLevel=1 -cp %q Samples "$@"\n' "$(command -v java)" "$out/classes" >"$out/java"
 chmod +x "$out/java"

@@ -4,7 +4,7 @@
 # The code is generated from version 2 of the dataset `shop`, which publish.sh describes.
 set -euo pipefail
 here=$(realpath "$(dirname "$0")")
-bindings=$(realpath "$here/../..")
+bindings=$(realpath "$here/../../../bindings")
 tools=$(realpath "${HOLLOWCAST_SERVERS:-target/servers}")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
