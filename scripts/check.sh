@@ -39,7 +39,7 @@ suite_lints() {
 
 suite_released() {
     needs capnp eslint || return
-    tests "released data and Rust items" --lib --test cli --test program -- released::
+    tests "released data" --test cli --test program -- released::
     programs
     step "released names" python3 -B tests/released/names.py "$target/debug"
     if is_short; then local -x RELEASES=newest; fi
@@ -324,7 +324,7 @@ scripts_pass_their_linters() {
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
     "$python_tool" ruff check --quiet --no-cache scripts tests/released integration/{ci,columns,names,settings} helm integration/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,kafka,logins,portable,production,servers} || return
-    (cd tests/released && "${mypy[@]}" ./*.py rust/*.py) || return
+    (cd tests/released && "${mypy[@]}" ./*.py) || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py integration/corpus/objects/python/*.py integration/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/columns/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/names/*.py || return
