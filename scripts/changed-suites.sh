@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Looks up the files that differ from the commit BASE_COMMIT in scripts/suites.txt. Uncommitted files count too.
-#   changed-suites.sh --list    prints the commands that the author of the change runs. By default, the base is where
+#   changed-suites.sh --list    prints the command that the author of the change runs. By default, the base is where
 #                               the branch left origin/main.
 #   changed-suites.sh --short   prints the suites that CI adds in their short form, or `all`
-#   changed-suites.sh --check   fails if the table names a path, a suite or a target that does not exist
+#   changed-suites.sh --check   fails if the table names a path or a suite that does not exist
 set -euo pipefail -o noglob
 cd "$(dirname "$0")/.."
 table=scripts/suites.txt
@@ -19,25 +19,25 @@ row_matches() {
     return 1
 }
 
-# select_rows BASE: fills `short`, `full` and `targets`.
+# select_rows BASE: fills `short` and `full`.
 select_rows() {
-    local files file has_row paths row_short row_full row_targets
+    local files file has_row paths row_short row_full
     # A moved file counts in both of its places.
     files=$({ git diff -z --name-only --no-renames "$1" -- && git ls-files -z --others --exclude-standard; } | tr '\0' '\n')
-    short="" full="" targets=""
+    short="" full=""
     [ -n "$files" ] || return 0
     while read -r file; do
         has_row=no
-        while IFS='|' read -r paths row_short row_full row_targets; do
+        while IFS='|' read -r paths row_short row_full; do
             row_matches "$file" "$paths" || continue
-            has_row=yes short+=" $row_short" full+=" $row_full" targets+=" $row_targets"
+            has_row=yes short+=" $row_short" full+=" $row_full"
         done <<<"$rows"
         if [ "$has_row" = no ]; then
             echo "$table has no row for $file, so CI runs all suites" >&2
             short+=" all"
         fi
     done <<<"$files"
-    short=$(unique_words "$short") full=$(unique_words "$full") targets=$(unique_words "$targets")
+    short=$(unique_words "$short") full=$(unique_words "$full")
 }
 
 unique_words() {
@@ -58,7 +58,7 @@ print_short_suites() {
     if [[ " $short " = *" all "* ]]; then echo all; else echo "$short"; fi
 }
 
-print_commands() {
+print_command() {
     local base=${BASE_COMMIT:-$(git merge-base origin/main HEAD 2>/dev/null || echo origin/main)}
     if ! is_ancestor "$base"; then
         echo "$base is not an ancestor of HEAD; set BASE_COMMIT to the commit before your change" >&2
@@ -66,31 +66,30 @@ print_commands() {
     fi
     select_rows "$base"
     if [ -n "$full" ]; then echo "make test-all SUITES=\"$full\""; fi
-    if [ -n "$targets" ]; then echo "make $targets"; fi
-    if [ -z "$full$targets" ]; then echo "the changes since $base need no tests beyond those of CI" >&2; fi
+    if [ -z "$full" ]; then echo "the changes since $base need no tests beyond those of CI" >&2; fi
 }
 
 check_table() {
-    local paths short full targets word unknown=""
-    while IFS='|' read -r paths short full targets; do
+    local paths short full word unknown=""
+    while IFS='|' read -r paths short full; do
         for word in $paths; do
             [ -n "$(git ls-files -- "$word" "$word/*")" ] || unknown+=" $word"
         done
-        for word in ${short/ all /} $full; do
+        for word in ${short/ all /}; do
             grep -q "^suite_$word()" scripts/check.sh || unknown+=" $word"
         done
-        for word in $targets; do
-            grep -q "^$word:" Makefile || unknown+=" $word"
+        for word in $full; do
+            grep -qE "^(suite|trial)_$word\(\)" scripts/{check,trials}.sh || unknown+=" $word"
         done
     done <<<"$rows"
     if [ -n "$unknown" ]; then
-        echo "correct these paths, suites or targets in $table, which do not exist:$unknown" >&2
+        echo "correct these paths or suites in $table, which do not exist:$unknown" >&2
         exit 1
     fi
 }
 
 case $* in
-    --list) print_commands ;;
+    --list) print_command ;;
     --short) print_short_suites ;;
     --check) check_table ;;
     *) echo "usage: [BASE_COMMIT=COMMIT] $0 --list | --short | --check" >&2 && exit 2 ;;

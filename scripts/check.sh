@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# check.sh [--short] [SUITE...]: runs the suites, or all of them. CONTRIBUTING.md describes them.
-# With --short, a suite runs only what CI runs of it. A step that fails does not stop the others.
+# check.sh [--short | --release] [SUITE...]: runs the suites, or all of them but the long ones in scripts/trials.sh.
+# With --short, a suite runs only what CI runs of it. --release runs all suites, including the long ones.
+# A step that fails does not stop the others. CONTRIBUTING.md describes the suites.
 # shellcheck disable=SC2317 # Suites and steps are called by their names.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
@@ -100,7 +101,7 @@ suite_services() {
     programs
     trial "services on real servers" the_reader_of_the_chart --test services
     tests "panics of the tasks for signals and tokens" --test panics -- --skip from_postgres --skip from_kafka
-    step "a mirror behind nginx" python3 -B scripts/large_fleet.py "$target/debug/hollowcast" --seconds 0 --hosts 8
+    step "a mirror behind nginx" python3 -B integration/large-fleet/large_fleet.py "$target/debug/hollowcast" --seconds 0 --hosts 8
 }
 
 suite_pages() {
@@ -153,7 +154,7 @@ suite_readers() {
     if is_short; then local -x SEEDS=1 HISTORIES=seed RACE=false; fi
     # Without the command line, Cargo would build some macros with other settings, and then the library again.
     tests "addon for Node.js" --test addon --test cli -- node_loads_the_addon
-    step "readers for Go, Java and Node.js" scripts/readers.sh
+    step "readers for Go, Java and Node.js" integration/readers/run.sh
     step "build of the objects in Rust" cargo build --locked --workspace --example objects
     step "objects across Rust, Go, Java and Python" integration/corpus/objects/run.sh "$target/debug"
     step "build of the probe for names" cargo build --locked --workspace --example names-probe
@@ -176,7 +177,7 @@ suite_columns() {
 suite_deployment() {
     needs compose-go helm prometheus kubernetes-validate || return
     programs
-    step "image, alerts and chart" scripts/deployment.sh
+    step "image, alerts and chart" integration/deployment/run.sh
 }
 
 suite_docs() {
@@ -185,10 +186,10 @@ suite_docs() {
     programs
     step "generated reference" python3 -B scripts/build_reference.py --check "$target/debug"
     step "site" make --silent site
-    step "move from Redis" python3 -B scripts/from_redis.py "$target/debug/hollowcast"
+    step "move from Redis" python3 -B integration/manual/from_redis.py "$target/debug/hollowcast"
     tests "examples in doc comments" --doc
     if is_short; then return; fi
-    step "layout of the site in Chromium" python3 -B scripts/site_layout.py
+    step "layout of the site in Chromium" env PYTHONPATH=scripts python3 -B integration/manual/site_layout.py
     RUSTDOCFLAGS="-D warnings" step "rustdoc" cargo doc --locked --quiet --workspace --no-deps
 }
 
@@ -317,18 +318,18 @@ planted_bugs_apply() {
 
 scripts_pass_their_linters() {
     local -x MYPYPATH=""
-    "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,fuzz,python-tool,readers,rustc-for-tests,setup,small-disk,spark,test-one,version}.sh scripts/dist/*.sh fuzz/instrument.sh \
-        tests/released/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/java/*.sh integration/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
+    "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,python-tool,rustc-for-tests,setup,spark,test-one,trials,version}.sh scripts/dist/*.sh fuzz/*.sh benches/run.sh \
+        tests/released/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/java/*.sh integration/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production,readers,small-disk}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
-    "$python_tool" ruff check --quiet --no-cache scripts tests/released integration/{ci,columns,names,settings} helm integration/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,kafka,logins,portable,production,servers} || return
+    "$python_tool" ruff check --quiet --no-cache scripts tests/released integration/{ci,columns,names,settings} helm integration/corpus examples/languages benches/{hosts,rivals} integration/{age,cluster,files,frameworks,kafka,large-fleet,logins,manual,many-datasets,portable,production,servers} || return
     (cd tests/released && "${mypy[@]}" ./*.py) || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py integration/corpus/objects/python/*.py integration/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/columns/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/names/*.py || return
-    "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/{.,everyday}/*.py integration/{logins,portable,servers/releases}/*.py || return
+    "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/{hosts,rivals,rivals/everyday}/*.py integration/{files,large-fleet,logins,manual,many-datasets,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} integration/kafka/tests/source/protobuf/oracle.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent --ignore-missing-imports --allow-subclassing-any benches/rivals/everyday/python || return
     "${mypy[@]}" --ignore-missing-imports integration/frameworks/*.py || return
@@ -339,35 +340,56 @@ scripts_pass_their_linters() {
 step() {
     local TIMEFORMAT="== $1: $times"
     echo "== $1"
-    time "${@:2}" || { failed+=$'\n'"== failed: $1" && return 1; }
+    time "${@:2}" || { echo "== failed: $1" >>"$failures" && return 1; }
 }
 
 is_short() {
     [ "$length" = short ]
 }
 
-length=full failed="" times="CPU time %0U s user and %0S s system, %0R s elapsed"
+# In a subshell, so that the long trials do not inherit these build settings.
+run_suites() (
+    # shellcheck source=scripts/build-settings.sh
+    source scripts/build-settings.sh
+    # A first build takes less time and space without incremental compilation. CARGO_INCREMENTAL=1 speeds up later ones.
+    export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0} HOLLOWCAST_SERVERS=$tools
+    for suite; do
+        rm -rf "$tools" && mkdir "$tools"
+        "suite_$suite"
+    done
+    # The suites have recorded their own failures.
+    exit 0
+)
+
+length=full times="CPU time %0U s user and %0S s system, %0R s elapsed"
+all_trials=$(scripts/trials.sh --list | xargs)
 if [ "${1:-}" = --short ]; then length=short && shift; fi
+# shellcheck disable=SC2086 # Each word is a trial.
+if [ "${1:-}" = --release ]; then set -- "${all_suites[@]}" $all_trials; fi
 # CI runs the quick tests itself, with all features.
 if [ $# -eq 0 ] && is_short; then set -- "${all_suites[@]:2}"; fi
 if [ $# -eq 0 ]; then set -- "${all_suites[@]}"; fi
+suites="" trials=""
 for suite; do
-    declare -F "suite_$suite" >/dev/null || { echo "there is no suite '$suite'; choose from: ${all_suites[*]}" >&2 && exit 2; }
+    if declare -F "suite_$suite" >/dev/null; then
+        suites+=" $suite"
+    elif [[ " $all_trials " = *" $suite "* ]]; then
+        trials+=" $suite"
+    else
+        echo "there is no suite '$suite'; choose from: ${all_suites[*]} $all_trials" >&2 && exit 2
+    fi
 done
-
-# shellcheck source=scripts/build-settings.sh
-source scripts/build-settings.sh
-# A first build takes less time and space without incremental compilation. CARGO_INCREMENTAL=1 speeds up later ones.
-export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
 
 mkdir -p "$target"
-log=$target/tests-$$.log tools=$(cd "$target" && pwd)/tools-$$
-export HOLLOWCAST_SERVERS=$tools
+log=$target/tests-$$.log failures=$target/failures-$$.log tools=$(cd "$target" && pwd)/tools-$$
+: >"$failures" || exit 1
 TIMEFORMAT="== all steps: $times"
-time for suite; do
-    rm -rf "$tools" && mkdir "$tools"
-    "suite_$suite"
-done
-rm -rf "$log" "$tools"
+time {
+    # shellcheck disable=SC2086 # Each word is a suite.
+    run_suites $suites || echo "== failed: the suites ended early" >>"$failures"
+    for name in $trials; do step "trial $name" scripts/trials.sh "$name"; done
+}
+failed=$(cat "$failures")
+rm -rf "$log" "$failures" "$tools"
 echo "${failed:-== all steps passed}"
 [ -z "$failed" ]

@@ -1,7 +1,7 @@
 //! Measures indexes: refreshes of a small and a large dataset, searches next to lookups by key, compactions and starts.
 //!
-//! `make bench-indexes [RECORDS=N]`. The large dataset has N movies, the small one a fifth of them. All data is in a temporary folder. Each figure is
-//! the median of all rounds, with the lowest and the highest value.
+//! `make bench NAME=indexes [RECORDS=N]`. The large dataset has N movies, the small one a fifth of them. All data is in
+//! a temporary folder. Each figure is the median of all rounds, with the lowest and the highest value.
 
 #![allow(missing_docs, unreachable_pub)]
 

@@ -1,7 +1,8 @@
 //! Measures datasets that are large in one respect, each beside a tenth of that size, and prints the figures for
 //! `benches/README.md`.
 //!
-//! Each step runs in a process of its own, so that it inherits no memory. `make bench-sizes` needs Linux, and room in `TMPDIR`.
+//! Each step runs in a process of its own, so that it inherits no memory. `make bench NAME=sizes` needs Linux, and room
+//! in `TMPDIR`.
 
 mod cost;
 mod movies;

@@ -1,4 +1,4 @@
-// scripts/readers.sh puts these packages into NODE_PATH.
+// integration/readers/run.sh puts these packages into NODE_PATH.
 "use strict";
 
 const js = require("@eslint/js");

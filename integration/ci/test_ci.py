@@ -11,10 +11,10 @@ ROOT = Path(__file__).resolve().parents[2]
 ALL = []
 ALWAYS = ["lints", "released", "long"]
 TABLE = """
-src | all | long | simulate
-kv | kv deployment | kv | chaos
-*.md | docs | |
-docs/kv.md | kv | |
+src | all | long simulation
+kv | kv deployment | kv chaos
+*.md | docs |
+docs/kv.md | kv |
 """
 
 
@@ -135,7 +135,7 @@ class Ci(unittest.TestCase):
     def test_the_author_gets_the_commands_of_the_full_suites(self):
         self.commit("kv/café.rs", "src/log.rs")
         listed = self.shell("scripts/changed-suites.sh --list", BASE_COMMIT="HEAD~")
-        self.assertEqual(listed, 'make test-all SUITES="kv long"\nmake chaos simulate\n')
+        self.assertEqual(listed, 'make test-all SUITES="chaos kv long simulation"\n')
 
 
 if __name__ == "__main__":

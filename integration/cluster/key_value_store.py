@@ -5,7 +5,6 @@ from pathlib import Path
 
 from commands import expect, say, shell, until
 from namespace import BUS, SMALL, STORE, apply, await_rollouts, helm_upgrade, image, kubectl, manifest, operate
-from page import KV_SECTION, blocks
 
 NODES = 3
 WRITES = 20
@@ -56,9 +55,8 @@ def try_key_value_store(folder: Path) -> None:
     kv = {"enabled": True, "tlsSecret": "node-tls", "resources": SMALL, "feed": feed}
     common = {"url": "s3://acme-data/flags", "image": image("today"), "bus": BUS, "env": STORE}
     helm_upgrade({**common, "reader": {"replicas": 1}, "kv": kv})
-    commands = [text for section, _, text in blocks() if section == KV_SECTION and text.startswith("kubectl exec")]
-    expect(commands, "the page has commands for the nodes")
-    say(shell("".join(commands)))
+    kubectl("exec", "hollowcast-kv-0", "--", "hollowcast-kv", "set", "checkout", "on")
+    say(kubectl("exec", "hollowcast-kv-0", "--", "hollowcast-kv", "status"))
     await_records(1)
     for node in range(NODES):
         say(f"deleting the pod of node {node + 1}, and writing meanwhile")

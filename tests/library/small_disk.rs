@@ -1,4 +1,5 @@
-//! The trial of `make test-small-disk`: a producer and a consumer with default settings, each on a real file system of five times a version.
+//! The trial of `make test-all SUITES=small-disk`: a producer and a consumer with default settings, each on a real file
+//! system of five times a version.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -19,7 +20,7 @@ use crate::support::{cities, published};
 const FOLDER: &str = "HOLLOWCAST_TRIAL_FOLDER";
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "mounts file systems; run `make test-small-disk`"]
+#[ignore = "mounts file systems; run `make test-all SUITES=small-disk`"]
 async fn five_times_a_version_suffice() {
     let Some(folder) = env::var_os(FOLDER).map(PathBuf::from) else { return run_in_namespace() };
     let number = |name, default| env::var(name).map_or(default, |text| text.parse().unwrap());

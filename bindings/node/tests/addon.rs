@@ -1,4 +1,4 @@
-//! Checks that cargo has built an addon that Node.js loads. scripts/readers.sh runs the other tests with it.
+//! Checks that cargo has built an addon that Node.js loads. integration/readers/run.sh runs the other tests with it.
 
 use std::env::consts::DLL_SUFFIX;
 use std::process::Command;

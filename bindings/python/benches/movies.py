@@ -1,4 +1,4 @@
-"""Measures lookups beside `json.loads`, and `to_arrow()` beside Parquet: `make bench-python`.
+"""Measures lookups beside `json.loads`, and `to_arrow()` beside Parquet: `make bench NAME=python`.
 
 The movies have the fields and the ranges of values of those in cli/measure/src/generator.rs.
 """

@@ -1,4 +1,4 @@
-"""Measures `hollowcast.spark.publish` beside a tenth of the records and beside one machine: `make bench-spark`.
+"""Measures `hollowcast.spark.publish` beside a tenth of the records and beside one machine: `make bench NAME=spark`.
 
 Both publish the same Parquet files: a first version, and then a change of 1 %, in which a task is killed after
 its upload. `$COMMAND_LINE` compares the fingerprints and verifies. Memory and the JVM are read from `/proc`.

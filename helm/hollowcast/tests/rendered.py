@@ -1,4 +1,4 @@
-"""Checks the objects that scripts/deployment.sh has rendered from the values in ci/. Run: rendered.py FOLDER"""
+"""Checks the objects that integration/deployment/run.sh has rendered from the values in ci/. Run: rendered.py FOLDER"""
 
 import sys
 import tomllib

@@ -1,4 +1,5 @@
-// Command reader follows a dataset in `make test-age`. For each line of input, it prints the price of item 0.
+// Command reader follows a dataset in `make test-all SUITES=age`. For each line of input, it prints the price of item
+// 0.
 package main
 
 import (

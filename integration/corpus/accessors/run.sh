@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Generates code for awkward schemas, lints it, and runs a program that reads with it: run.sh go|java|ts.
-# scripts/readers.sh calls it when the reader is built, with the absolute path of the program in HOLLOWCAST_PROGRAM.
-# The code is generated from version 2 of the dataset `shop`, which publish.sh describes.
+# integration/readers/run.sh calls it when the reader is built, with the absolute path of the program in
+# HOLLOWCAST_PROGRAM. The code is generated from version 2 of the dataset `shop`, which publish.sh describes.
 set -euo pipefail
 here=$(realpath "$(dirname "$0")")
 bindings=$(realpath "$here/../../../bindings")

@@ -1,4 +1,4 @@
-//! Tries rollouts on a fleet of real consumers and controllers in one process: `make test-rollouts`.
+//! Tries rollouts on a fleet of real consumers and controllers in one process: `make test-all SUITES=rollouts`.
 //!
 //! A [`world`] has [hosts](host) that run a [`shop`] on a [`catalogue`]. Each of the [`trials`] prints its [`figures`], and has a control that shows
 //! that it can fail.
@@ -25,8 +25,8 @@ use figures::Figures;
 /// Tries rollouts with bad data, failing hosts and failing controllers, and fails if a figure is missed
 #[derive(Parser)]
 #[command(after_help = "Examples:
-  make test-rollouts OPTIONS='--seed 1000'
-  make test-rollouts OPTIONS='bad-data --seeds 5 --consumers 1000'")]
+  make test-all SUITES=rollouts OPTIONS='--seed 1000'
+  make test-all SUITES=rollouts OPTIONS='bad-data --seeds 5 --consumers 1000'")]
 struct Options {
     /// The trials to run [default: all]
     parts: Vec<Part>,

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Kafka Connect with Debezium's connector for PostgreSQL, for `make test-debezium`. -->
+<!-- Kafka Connect with Debezium's connector for PostgreSQL, for `make test-all SUITES=debezium`. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>hollowcast</groupId>

@@ -1,6 +1,6 @@
 //! Faults of the bus, the network, the store and the machine. After each there is one undamaged chain of versions, and every consumer has the newest one.
 //!
-//! `make test-faults` also runs the long tests and prints how long each recovery took.
+//! `make test-all SUITES=faults` also runs the long tests and prints how long each recovery took.
 
 #![cfg(target_os = "linux")]
 

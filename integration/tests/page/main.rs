@@ -83,7 +83,7 @@ fn all_pages_work_on_all_screens_and_for_all_people() {
     });
 }
 
-/// `make test-pages` runs this with 5 million records, and shows the times.
+/// `make test-all SUITES=large-pages` runs this with 5 million records, and shows the times.
 #[test]
 fn all_views_work_for_many_records() {
     with_servers(async {

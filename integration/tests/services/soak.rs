@@ -1,4 +1,4 @@
-//! A minute of `make soak`.
+//! A minute of `make test-all SUITES=soak`.
 
 use std::process::Command;
 

@@ -1,6 +1,7 @@
 //! Measures how fast a fleet follows a producer, and how fast a consumer starts, each beside plain downloads of the same bytes.
 //!
-//! `make bench-fleet` builds and runs it, on a real S3 server and a real NATS server. `bench-fleet --help` lists the options.
+//! `make bench NAME=fleet` builds and runs it, on a real S3 server and a real NATS server. `bench-fleet --help` lists
+//! the options.
 
 #![forbid(unsafe_code)]
 

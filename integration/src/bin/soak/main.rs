@@ -1,7 +1,8 @@
 //! A day of operations in minutes: a producer, its standby and three readers run on an S3 server and NATS, and each of these is killed again and again.
 //!
-//! Meanwhile releases are published every second and records are looked up over HTTP. A failed lookup on a living reader, an answer that mixes two versions, or
-//! a release that takes too long after a fault ends the program with an error. `make soak` builds and runs it.
+//! Meanwhile releases are published every second and records are looked up over HTTP. A failed lookup on a living
+//! reader, an answer that mixes two versions, or a release that takes too long after a fault ends the program with an
+//! error. `make test-all SUITES=soak` builds and runs it.
 
 #![forbid(unsafe_code)]
 

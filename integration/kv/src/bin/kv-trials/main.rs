@@ -1,4 +1,4 @@
-//! The programs behind `make kv-demo`, `make chaos`, `make test-kv-upgrade` and `make kv-bench`.
+//! The programs behind `make kv-demo`, `make kv-bench`, and the suites `chaos` and `upgrade`.
 
 #![forbid(unsafe_code)]
 

@@ -130,7 +130,7 @@ class PackedTest extends Fixture {
     }
 
     @Test
-    @Timeout(value = 7, unit = TimeUnit.DAYS) // For `make fuzz-readers`. Each round has a deadline of its own.
+    @Timeout(value = 7, unit = TimeUnit.DAYS) // For the suite fuzz-readers. Each round has a deadline of its own.
     void damageGivesAnErrorOrAWrongValue() throws Exception {
         run(new ProcessBuilder("cp", "-R", SAMPLE + "/.", "."));
         State sound = read(folder);

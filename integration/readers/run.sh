@@ -3,7 +3,7 @@
 # SEEDS sets the number of random schemas. HISTORIES chooses the histories of the corpus by a part of their name.
 # RACE=false turns Go's race detector off.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 target=$(realpath "${CARGO_TARGET_DIR:-target}")
 tools=$(realpath "${HOLLOWCAST_SERVERS:-target/servers}")
 export HOLLOWCAST_PROGRAM=${HOLLOWCAST_PROGRAM:-$target/debug/hollowcast}

@@ -1,6 +1,6 @@
 """workbooks.py PROGRAM SEED: publishes random values from the workbooks of four programs, and expects them back.
 
-`make test-workbooks` installs the Python packages. LibreOffice saves the workbooks of openpyxl again, and so
+The suite `workbooks` installs the Python packages. LibreOffice saves the workbooks of openpyxl again, and so
 calculates their formulas.
 """
 

@@ -22,7 +22,7 @@ Record = dict[str, object]
 
 DEBIAN = ["tor-geoipdb", "ieee-data", "publicsuffix", "tzdata", "iso-codes"]
 MONTHS = "January February March April May June July August September October November December"
-PAGE = Path(__file__).parent.parent / "docs" / "tables.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "tables.md"
 
 
 def lines(path: Path, comment: str) -> list[str]:

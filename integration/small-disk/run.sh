@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # The Go and Java programs of examples/languages follow VERSIONS versions that each replace all RECORDS records. Each has
 # a disk of five times a version, and so little garbage that its runtime never collects. Needs Linux and `unshare -rm`.
-#   small-disk.sh [go] [java]
+#   run.sh [go] [java]
 set -euo pipefail
 [ -n "${HAS_OWN_MOUNTS:-}" ] || HAS_OWN_MOUNTS=yes exec unshare -rm "$0" "$@"
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 root=$PWD versions=${VERSIONS:-500} records=${RECORDS:-1000} pids=()
 HOLLOWCAST_PROGRAM=$(realpath "${HOLLOWCAST_PROGRAM:-${CARGO_TARGET_DIR:-target}/debug/hollowcast}")
 export HOLLOWCAST_PROGRAM

@@ -15,7 +15,7 @@ import tempfile
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 REDIS = (ROOT / os.environ.get("HOLLOWCAST_SERVERS", "target/servers") / "redis/bin").resolve()
 DEADLINE_S = 120
 

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from http.client import HTTPConnection
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 SERVERS = (ROOT / os.environ.get("HOLLOWCAST_SERVERS", "target/servers")).resolve()
 KEY, SECRET, REGION = "hollowcast", "hollowcast-secret", "us-east-1"
 DEADLINE_S = 300

@@ -2,7 +2,7 @@
 # Applies each patch of tests/simulation/bugs, or the named ones, to a copy of the sources, and expects the simulation to fail.
 # If a patch has a line "Test: NAME", that test of tests/library must fail instead.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 bugs=tests/simulation/bugs
 work=$PWD/target/planted-bugs

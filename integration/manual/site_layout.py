@@ -1,6 +1,6 @@
 """Opens pages in Chromium, as on a laptop and on a phone, and fails if a code block or table is cut off.
 
-Usage: site_layout.py [PAGE.html...]
+Usage: PYTHONPATH=scripts site_layout.py [PAGE.html...]
 
 By default, it opens each page that `make site` has built. It needs chromedriver in the PATH.
 """

@@ -2,7 +2,7 @@
 # Checks everything that deploys Hollowcast, without containers and without a cluster: image, Compose file, alerts, dashboard, chart, and configuration files.
 # scripts/servers.sh installs the tools. A missing tool is an error.
 set -uo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 tools=$(realpath "${HOLLOWCAST_SERVERS:-target/servers}")
 export PATH="$tools/helm:$tools/prometheus:$PATH" PYTHONPATH="$tools/kubernetes-validate"
 chart=helm/hollowcast
