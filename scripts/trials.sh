@@ -161,7 +161,7 @@ trial_chart-upgrade() {
     [ -d "$programs" ] ||
         micromamba create --yes --prefix "$programs" --channel conda-forge kubernetes-server kubernetes-client etcd kubernetes-helm=4
     PATH=$programs/bin:$PATH unshare --map-root-user --net \
-        python3 -B helm/hollowcast/tests/upgrade.py "$(cat LASTFILE)" "$(realpath "$servers/helm/helm")" helm
+        python3 -B helm/hollowcast/tests/upgrade.py "$(cat integration/last-release/commit)" "$(realpath "$servers/helm/helm")" helm
 }
 
 trial_kubernetes() {

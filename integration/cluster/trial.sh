@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 here=integration/cluster
-released=d1417831
+released=$(cat integration/last-release/commit)
 servers=$(realpath -m "${HOLLOWCAST_SERVERS:-target/servers}")
 CLUSTER=$(realpath -m "${CLUSTER:-target/cluster}")
 export CLUSTER PATH=$PATH:/usr/sbin:/sbin
