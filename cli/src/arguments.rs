@@ -14,8 +14,6 @@ use hollowcast::{Dataset, Store};
 #[doc(inline)]
 pub use hollowcast_cli_common::time::positive_time;
 
-pub use crate::released::{Arguments, Verb};
-
 /// Options of all commands.
 #[derive(Args, Clone, Debug)]
 pub struct Common {

@@ -11,7 +11,6 @@ mod command_line;
 mod describe;
 #[cfg(target_os = "linux")]
 mod orphans;
-mod released;
 pub mod schema_file;
 pub mod session;
 mod threads;
@@ -37,6 +36,12 @@ use signing::SigningFlags;
 use state_directory::StateFlags;
 use threads::Workload;
 
+/// Returns the definition of all commands and flags.
+#[must_use]
+pub fn command() -> clap::Command {
+    CommandLine::command()
+}
+
 /// Parses the command line and runs the command.
 #[must_use]
 pub fn run() -> ExitCode {
@@ -48,7 +53,7 @@ pub fn run() -> ExitCode {
 #[must_use]
 pub fn run_as_version(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
-    let parser = || CommandLine::command().version(version).mut_args(command_line::without_empty_variable);
+    let parser = || command().version(version).mut_args(command_line::without_empty_variable);
     let matches = help::parse(parser, GROUPS, &line)
         .unwrap_or_else(|error| help::exit(&without_changing_suggestions(error)));
     let CommandLine { common, command } = parsed(&matches);

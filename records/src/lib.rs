@@ -16,7 +16,6 @@ pub mod filter;
 pub mod ingest;
 mod order;
 pub mod publication;
-mod released;
 #[doc(hidden)]
 pub mod shell;
 

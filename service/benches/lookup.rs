@@ -21,7 +21,7 @@ use hollowcast_service::configuration::Configuration;
 use hollowcast_service::http::Server;
 use hollowcast_service::metrics::Metrics;
 use hollowcast_service::read::{Datasets, Options, Source};
-use hollowcast_service::serve::{ServeConfiguration, answer};
+use hollowcast_service::serve::{ServeSettings, answer};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::net::TcpListener;
 use tokio::runtime::{self, Handle};
@@ -39,7 +39,7 @@ async fn main() -> Result<()> {
     let mut setup = Setup::<Movie>::new(RECORDS, folder.path(), 1).await?;
     setup.full().await?;
     let datasets = follow(setup.dataset, folder.path().join("state")).await?;
-    let configuration = ServeConfiguration::load(None)?;
+    let configuration = ServeSettings::load(None)?;
     let server = Server::bind("127.0.0.1:0".parse()?).await?;
     let lookups = Measured::start(server.address(), async move {
         let end = answer(server, datasets, &configuration, &Metrics::new(), CancellationToken::new()).await;

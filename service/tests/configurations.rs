@@ -12,12 +12,10 @@ use hollowcast::consumer::{Memory, StateDirectoryOptions};
 use hollowcast::signing::{self, Signer, key_pair};
 use hollowcast::{Consumer, Dataset, ErrorKind};
 use hollowcast_service::configuration::Configuration;
-use hollowcast_service::http::Server;
 use hollowcast_service::metrics::Metrics;
 use hollowcast_service::produce::{ProducerConfiguration, ProducerService};
-use hollowcast_service::read::{Datasets, Options, Source};
 use hollowcast_service::rollout::ControllerConfiguration;
-use hollowcast_service::serve::{ServeAdditions, ServeConfiguration, answer, serve, serve_with};
+use hollowcast_service::serve::ServeSettings;
 use tempfile::TempDir;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -150,31 +148,6 @@ async fn a_program_that_opens_the_dataset_of_a_controller_gets_its_keys() {
 }
 
 #[tokio::test]
-async fn a_configuration_with_a_trust_file_does_not_answer_for_an_unchecked_dataset() {
-    let owner = Owner::new("ada", 1, [0o750, 0o440]).await;
-    let mut configuration = ServeConfiguration::load(Some(&owner.reader("own"))).unwrap();
-    configuration.datasets = vec![owner.dataset()];
-    let shutdown = CancellationToken::new();
-    shutdown.cancel();
-    let answers = async |sources| {
-        let options =
-            Options { sources, state_directory: configuration.state_dir.clone(), ..Options::default() };
-        let server = Server::bind(([127, 0, 0, 1], 0).into()).await.unwrap();
-        answer(
-            server,
-            Datasets::start(options).unwrap(),
-            &configuration,
-            &Metrics::default(),
-            shutdown.clone(),
-        )
-        .await
-    };
-    let error = answers(vec![Source::open(&owner.dataset(), NO_KEYS).unwrap()]).await.unwrap_err();
-    assert!(error.to_string().contains("prices was opened without a trust file"), "{error}");
-    answers(configuration.sources().unwrap()).await.unwrap();
-}
-
-#[tokio::test]
 async fn keys_reach_datasets_without_a_configuration_but_not_those_of_another() {
     let owner = Owner::new("ada", 1, [0o750, 0o440]).await;
     let file = PathBuf::from(owner.path("plain.toml"));
@@ -193,8 +166,7 @@ mod busy {
     #[tokio::test(flavor = "multi_thread")]
     async fn two_producers_have_their_own_keys_and_state_settings() {
         let owners = Owner::both().await;
-        let mut configurations = owners.each_ref().map(Owner::producer);
-        configurations[1].store.clear();
+        let configurations = owners.each_ref().map(Owner::producer);
         for (owner, configuration) in owners.iter().zip(configurations) {
             owner.publish(configuration).await;
             let signed = signing::newest(&owner.checked()).await.unwrap().unwrap();
@@ -211,23 +183,19 @@ mod busy {
             owner.publish(owner.producer()).await;
         }
         for (owner, other) in [(ada, bob), (bob, ada)] {
-            let mut own = ServeConfiguration::load(Some(&owner.reader("own"))).unwrap();
+            let mut own = ServeSettings::load(Some(&owner.reader("own"))).unwrap();
             own.datasets = vec![owner.path("data/*")];
-            let address = own.http.listen;
-            tokio::spawn(serve(own, None));
+            let address = own.http.server.listen;
+            tokio::spawn(own.serve(None));
             awaits(address, &format!("\"{}\"", owner.name)).await;
             owner.assert_modes("own");
             let told = owner.path("trust.toml") + "\n";
             until(|| fs::read_to_string(owner.path("exec.txt")).is_ok_and(|text| text == told)).await;
 
-            let file = owner.reader("foreign");
-            let (mut foreign, additions) =
-                ServeConfiguration::load_with::<ServeAdditions>(Some(&file)).unwrap();
+            let mut foreign = ServeSettings::load(Some(&owner.reader("foreign"))).unwrap();
             foreign.datasets = vec![other.dataset()];
-            // A program may have its own options for the store.
-            foreign.store.clear();
-            let address = foreign.http.listen;
-            tokio::spawn(serve_with(foreign, additions, None));
+            let address = foreign.http.server.listen;
+            tokio::spawn(foreign.serve(None));
             awaits(address, "trust file").await;
         }
     }

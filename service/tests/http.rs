@@ -13,7 +13,7 @@ use hollowcast_service::configuration::Configuration;
 use hollowcast_service::http::Server;
 use hollowcast_service::metrics::Metrics;
 use hollowcast_service::read::{Datasets, Options, Source};
-use hollowcast_service::serve::{ServeConfiguration, answer};
+use hollowcast_service::serve::{ServeSettings, answer};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::task::{JoinHandle, spawn_blocking};
@@ -34,11 +34,11 @@ struct Service {
 }
 
 impl Service {
-    async fn start(adjust: impl FnOnce(&mut ServeConfiguration, &Path)) -> Self {
+    async fn start(adjust: impl FnOnce(&mut ServeSettings, &Path)) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut setup = Setup::<Movie>::new(100, folder.path(), 1).await.unwrap();
         setup.full().await.unwrap();
-        let mut configuration = ServeConfiguration::load(None).unwrap();
+        let mut configuration = ServeSettings::load(None).unwrap();
         adjust(&mut configuration, folder.path());
         let datasets = Datasets::start(Options {
             sources: vec![Source::Dataset(setup.dataset.clone())],
@@ -150,7 +150,7 @@ async fn only_requests_with_the_token_are_answered() {
     let service = Service::start(|configuration, folder| {
         let file = folder.join("token");
         std::fs::write(&file, "secret:word\n").unwrap();
-        configuration.http.token_file = Some(file);
+        configuration.http.server.token_file = Some(file);
     });
     let service = service.await;
     // "anybody:secret:word", "secret:word" and "anybody:secret:wor" in Base64.
@@ -177,9 +177,10 @@ async fn only_requests_with_the_token_are_answered() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn requests_have_limits() {
-    let service =
-        Service::start(|configuration, _| configuration.http.max_request_bytes = 1000.try_into().unwrap())
-            .await;
+    let service = Service::start(|configuration, _| {
+        configuration.http.server.max_request_bytes = 1000.try_into().unwrap()
+    })
+    .await;
     assert_eq!(service.post("/api/movies/Movie", &format!("[{}1]", "1,".repeat(600))).await.0, 413);
     let long = "a".repeat(100_000);
     assert_eq!(service.get("/api", &format!("x: {long}\r\n")).await.0, 431);
@@ -197,7 +198,8 @@ async fn requests_have_limits() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lookup_is_refused_at_the_limit_of_concurrent_requests() {
     let one = 1.try_into().unwrap();
-    let service = Service::start(|configuration, _| configuration.http.max_concurrent_requests = one).await;
+    let service =
+        Service::start(|configuration, _| configuration.http.server.max_concurrent_requests = one).await;
     assert_eq!(service.get("/api/movies/Movie/7", "").await.0, 200);
 
     let mut slow = TcpStream::connect(service.address).unwrap();

@@ -16,7 +16,8 @@ use crate::encoder::{Cell, Encoder};
 use crate::field_type::{FieldType, is_pointer};
 use crate::invalid;
 
-/// Lists the fields without a column, separated by commas. Release 0.2.1 keeps and reads only this list.
+/// Lists the fields without a column, separated by commas. Stored versions may have only this list, and release 0.2.4
+/// reads it too.
 pub(crate) const MISSING_TAG: &str = "postgres.missing";
 
 /// A schema, and an encoder for each table of the catalogue.

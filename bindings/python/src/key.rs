@@ -114,7 +114,7 @@ pub(crate) fn to_python<'py>(
         KeyValue::Bool(value) => value.into_bound_py_any(py),
         KeyValue::Integer(value) => value.into_bound_py_any(py),
         KeyValue::Text(text) => {
-            // An older writer can store another spelling, which the object would not find again.
+            // A stored key can have another spelling, which the object would not find again.
             let is_spelled =
                 |label: &&Logical| label.normalized(text).is_ok_and(|spelling| spelling == *text);
             addresses::or_text(py, text, labels.get(at).copied().flatten().filter(is_spelled))

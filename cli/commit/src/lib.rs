@@ -15,7 +15,7 @@ use proc_macro::TokenStream;
 
 const VARIABLE: &str = "HOLLOWCAST_COMMIT";
 
-/// Expands to the text of `--version`: `0.1.1 (abc12345)`, or only the number if the commit is unknown.
+/// Expands to the text of `--version`: `1.2.3 (abc12345)`, or only the number if the commit is unknown.
 ///
 /// The commit is the value of `HOLLOWCAST_COMMIT`, or else that of the checkout.
 #[doc(hidden)]

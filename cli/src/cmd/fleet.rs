@@ -22,7 +22,7 @@ use crate::output::{counted, message, print_json, print_table};
 /// out. If your consumers set `HOLLOWCAST_FLEET`, set it for this command too.
 ///
 /// With --json, the output is an array of `{"name", "host", "ring", "place", "version", "target", "age_seconds",
-/// "stuck", "last_error", "checks_signatures"}`. The last field is null for consumers older than release 0.2.0. The
+/// "stuck", "last_error", "checks_signatures"}`. The last field is null if a consumer does not report it. The
 /// table shows that field if the dataset is signed.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:

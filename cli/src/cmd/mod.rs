@@ -41,7 +41,6 @@ use clap::Subcommand;
 
 use crate::arguments::Common;
 use crate::exit::Usage;
-pub use crate::released::run;
 
 /// All commands. Each one also needs a place in `command_line::GROUPS`.
 #[derive(Debug, Subcommand)]

@@ -44,7 +44,7 @@ pub struct Pin {
     #[arg(long, value_parser = parse_ring)]
     ring: Option<String>,
     /// Why consumers are held; `log` and `publish` show it
-    #[arg(long, alias = "why", default_value = "", hide_default_value = true, value_name = "WHY")]
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
     message: String,
 }
 

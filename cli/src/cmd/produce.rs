@@ -80,7 +80,7 @@ impl Produce {
             _ => Action::Run,
         };
         let job = Job { action, given, configuration, bus };
-        match job.configuration.source.streams.first().copied() {
+        match job.configuration.streams().first().copied() {
             #[cfg(feature = "postgres")]
             Some("postgres") => Box::pin(postgres::run(job, self.forget.flatten())).await?,
             #[cfg(feature = "kafka-source")]
@@ -97,8 +97,8 @@ impl Produce {
             given.parse().map_err(|error| Usage(error.to_string()))?;
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
-        configuration.source.deltas = self.deltas.or(configuration.source.deltas);
-        configuration.source.parts = self.parts.or(configuration.source.parts);
+        configuration.deltas = self.deltas.or(configuration.deltas);
+        configuration.parts = self.parts.or(configuration.parts);
         configuration.store.extend(common.store_options.iter().cloned());
         configuration.check().map_err(|error| Usage(error.to_string()))?;
         Ok(configuration)
@@ -131,7 +131,7 @@ fn without(table: &str) -> Usage {
 
 /// Says in words what a configuration does.
 fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> {
-    let ProducerConfiguration { dataset, source, checks, retention, http, .. } = configuration;
+    let ProducerConfiguration { dataset, checks, retention, http, .. } = configuration;
     let kept = match retention.every {
         Some(_) => {
             let age = humantime::format_duration(retention.max_age);
@@ -139,14 +139,15 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> 
         }
         None => "all versions".to_owned(),
     };
-    let refused = refusals(checks, &source.rules);
+    let refused = refusals(&checks.usual, &checks.rules);
     let (dataset, rollout) = (without_secrets(dataset), configuration.rollout.summary());
-    let deltas = if source.deltas == Some(Deltas::Fields) { "sends only changed fields\n" } else { "" };
-    let parts = source.parts.filter(|parts| *parts > 1);
+    let deltas =
+        if configuration.deltas == Some(Deltas::Fields) { "sends only changed fields\n" } else { "" };
+    let parts = configuration.parts.filter(|parts| *parts > 1);
     let parts = parts
         .map(|parts| format!("lets consumers load one of up to {parts} partitions\n"))
         .unwrap_or_default();
-    let packs = match source.packed_snapshots {
+    let packs = match configuration.packed_snapshots {
         Some(true) => "packs its snapshots\n",
         Some(false) => "does not pack its snapshots\n",
         None => "",

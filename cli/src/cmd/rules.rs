@@ -12,7 +12,7 @@ use hollowcast::producer::{CycleOptions, Scope, Writer};
 use hollowcast::rules::{self, Revision, Rule};
 use hollowcast::{Dataset, Error, ErrorKind, Producer, Schema};
 use hollowcast_records::publication::stored::LimitReview;
-use hollowcast_records::publication::{Checks, NoOverlap, Require, Rules, is_fed_unchecked, stored};
+use hollowcast_records::publication::{Checks, Require, Rules, is_fed_unchecked, stored};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl};
@@ -118,10 +118,7 @@ impl RulesVerb {
         };
         show(revision.as_ref(), common.json)?;
         let stored = revision.map(|revision| revision.rules).unwrap_or_default();
-        // Writers before 0.2.2 cannot continue a packed dataset, whatever its rules are. A new one will be packed.
-        let admits_older_writers =
-            chain.entry().latest.is_some() && !newest.as_ref().is_some_and(Manifest::has_packed_snapshots);
-        stored.iter().filter_map(|rule| obstacle(rule, admits_older_writers)).for_each(message);
+        stored.iter().filter_map(obstacle).for_each(message);
         let schema = schema_for(&stored, schema, newest_schema(&dataset, &chain, common)).await;
         warn_of_spelling(&stored, schema.as_deref());
         let Some(newest) = newest.filter(|_| !stored.is_empty()) else { return Ok(exit::DONE) };
@@ -264,18 +261,9 @@ fn show(revision: Option<&Revision>, as_json: bool) -> Result<()> {
 }
 
 /// Names the writers that cannot run a rule.
-fn obstacle(rule: &Rule, admits_older_writers: bool) -> Option<String> {
-    let is_too_new = |kind: &str| admits_older_writers && rule.kind == kind;
+fn obstacle(rule: &Rule) -> Option<String> {
     let writers = match stored::validator_of(rule) {
         Err(_) => "writers of this release do not know",
-        Ok(_) if is_too_new("max-removed") => "older writers (releases 0.2.0 and 0.2.1) cannot check",
-        Ok(_)
-            if is_too_new("no-overlap")
-                && rule.text.parse().is_ok_and(|it: NoOverlap| it.excludes_start()) =>
-        {
-            "Spark and older writers (releases 0.2.0 and 0.2.1) cannot check"
-        }
-        Ok(_) if is_too_new("no-overlap") => "Spark and older writers (release 0.2.0) cannot check",
         Ok(validator) if matches!(validator.scope(), Scope::State) => "Spark cannot check",
         Ok(_) => return None,
     };

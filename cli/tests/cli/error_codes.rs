@@ -1,4 +1,4 @@
-//! The codes of errors, and the sentences that released libraries for Go and Java search for instead.
+//! The codes of errors.
 
 use serde_json::json;
 
@@ -40,14 +40,9 @@ fn errors_have_codes() {
 }
 
 #[test]
-fn released_libraries_find_their_sentences() {
-    let sandbox = published();
-    publish(&sandbox, "").fails(3, &["error: the producer no longer writes some fields"]);
-    assert!(homeless_agent(&sandbox).contains("no%20default%20state%20directory"));
-    sandbox.run("publish", &["--later-flag"]).fails(2, &["unexpected argument '--later-flag'"]);
-
-    let broken = publish(&sandbox, "field price Text optional\n");
+fn other_refusals_print_no_json() {
+    let broken = publish(&published(), "field price Text optional\n");
     broken.fails(3, &["--accept-break"]);
-    // Go would take any output for a refusal by checks.
+    // The producer for Go of release 0.2.4 would take any output for a refusal by checks.
     assert_eq!(broken.stdout, "");
 }

@@ -5,12 +5,10 @@ use std::process::Command;
 
 use crate::support::waiting::WithDeadline;
 use crate::support::{RunResult, hollowcast};
-use clap::CommandFactory;
-use hollowcast_cli::arguments::Arguments;
 
 fn verbs() -> Vec<String> {
     let verbs: Vec<_> =
-        Arguments::command().get_subcommands().map(|verb| verb.get_name().to_owned()).collect();
+        hollowcast_cli::command().get_subcommands().map(|verb| verb.get_name().to_owned()).collect();
     assert!(verbs.len() > 17, "{verbs:?}");
     verbs
 }

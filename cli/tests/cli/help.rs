@@ -1,8 +1,5 @@
 //! The help with its examples, and `--version`.
 
-use clap::{CommandFactory, Parser};
-use hollowcast_cli::arguments::Arguments;
-
 use crate::support::waiting::WithDeadline;
 use crate::support::{RunResult, hollowcast};
 
@@ -35,7 +32,7 @@ fn a_line_is_split_as_by_a_shell() {
 
 #[test]
 fn the_arguments_are_consistent() {
-    Arguments::command().debug_assert();
+    hollowcast_cli::command().debug_assert();
 }
 
 fn run(arguments: &[&str]) -> RunResult {
@@ -107,23 +104,12 @@ fn the_version_is_the_number_and_the_commit_if_that_is_known() {
     }
 }
 
-/// The released `Arguments` and `cmd::run`, as another program uses them.
-#[tokio::test]
-async fn the_released_arguments_still_run_a_command() {
-    let folder = tempfile::tempdir().unwrap();
-    let arguments =
-        Arguments::parse_from(["hollowcast", "man", "--out", folder.path().to_str().unwrap(), "--log=info"]);
-    assert_eq!((arguments.common.log.as_deref(), arguments.verb.without_json()), (Some("info"), Some("man")));
-    assert_eq!(Box::pin(hollowcast_cli::cmd::run(arguments)).await.unwrap(), 0);
-    assert!(folder.path().join("hollowcast-sign.1").is_file());
-}
-
 mod busy {
     use super::*;
 
     #[test]
     fn every_command_has_valid_examples() {
-        let mut program = Arguments::command();
+        let mut program = hollowcast_cli::command();
         program.build();
         let mut helps = vec![("hollowcast".to_owned(), program.render_long_help().to_string())];
         for verb in program.get_subcommands_mut().filter(|verb| verb.get_name() != "help") {
@@ -138,7 +124,7 @@ mod busy {
             assert!(!examples.is_empty(), "{verb} has no examples");
             for example in examples {
                 assert!(verb == "hollowcast" || example[1] == verb, "{example:?} in {verb}");
-                if let Err(error) = Arguments::command().try_get_matches_from(&example) {
+                if let Err(error) = hollowcast_cli::command().try_get_matches_from(&example) {
                     panic!("{example:?} in {verb}: {error}");
                 }
             }

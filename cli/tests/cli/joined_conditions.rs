@@ -86,7 +86,7 @@ fn only_a_new_stored_rule_on_several_fields_is_refused_and_all_others_warn_once(
         assert_eq!(stored.stderr.lines().count(), warnings, "{stored:?}");
     }
 
-    // An older release has stored it.
+    // The command refuses such a rule, but a dataset may have stored one.
     let dataset = Dataset::open(sandbox.dataset()).unwrap();
     let edit = |_| Ok(vec![Rule::from(&*format!("require {joined}"))]);
     tokio::runtime::Runtime::new().unwrap().block_on(rules::change(&dataset, "ops", "", &edit)).unwrap();

@@ -105,7 +105,7 @@ fn a_rollback_pins_publishes_and_unpins() {
 fn a_rollback_keeps_other_pins_and_resumes_its_own() {
     let sandbox = two_versions();
     // The older name of the option.
-    sandbox.run("pin", &["2", "--why", "an audit"]).succeeds();
+    sandbox.run("pin", &["2", "--message", "an audit"]).succeeds();
     let back = sandbox.run("rollback", &["1"]).succeeds();
     assert!(back.stdout.starts_with("published version 3") && back.stderr.contains("an audit"), "{back:?}");
     let versions = sandbox.run("versions", &["--json"]).json();

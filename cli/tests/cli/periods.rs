@@ -151,19 +151,12 @@ fn periods_that_cannot_be_checked_are_refused() {
     }
 }
 
-/// Only a dataset with plain snapshots can have older writers.
-fn plain_price() -> Vec<&'static str> {
-    [&PRICE[..], &["--packed=false"]].concat()
-}
-
 #[test]
-fn a_stored_rule_warns_of_older_writers_and_checks_changes() {
+fn a_stored_rule_warns_of_spark_and_checks_changes() {
     let sandbox = Sandbox::new();
-    sandbox
-        .publish("1.csv", "id,from,to\n1,2025-01-01,2026-01-01\n2,2026-01-01,\n", &plain_price())
-        .succeeds();
+    sandbox.publish("1.csv", "id,from,to\n1,2025-01-01,2026-01-01\n2,2026-01-01,\n", &PRICE).succeeds();
     let said = sandbox.run("rules", &["--no-overlap=from,to:exclusive"]).succeeds().stderr;
-    assert!(said.contains("Spark and older writers") && !said.contains("violates"), "{said}");
+    assert!(said.contains("Spark cannot check") && !said.contains("violates"), "{said}");
     sandbox.run("set", &["1", "to=2026-01-02"]).fails(3, &["stored rule no-overlap", "2 in all"]);
     sandbox.run("set", &["1", "to=2025-12-31"]).succeeds();
 }
@@ -182,12 +175,9 @@ fn find_warns_of_a_question_that_differs_from_the_stored_rule() {
 #[test]
 fn a_stored_rule_can_exclude_the_start_of_capitalised_columns() {
     let sandbox = Sandbox::new();
-    sandbox.publish("1.csv", "id,Over,Upto\n1,0,2\n2,2,5\n", &plain_price()).succeeds();
+    sandbox.publish("1.csv", "id,Over,Upto\n1,0,2\n2,2,5\n", &PRICE).succeeds();
     let said = sandbox.run("rules", &["--no-overlap=Over:exclusive,Upto"]).succeeds().stderr;
-    assert!(
-        said.contains("older writers (releases 0.2.0 and 0.2.1)") && !said.contains("violates"),
-        "{said}"
-    );
+    assert!(said.contains("Spark cannot check") && !said.contains("violates"), "{said}");
     assert_eq!(ids(&sandbox, "--all --containing=Over:exclusive,Upto=2"), [1]);
     sandbox.run("find", &["--containing=Over,Upto:exclusive=2"]).fails(0, &["write Over:exclusive"]);
     sandbox.run("set", &["1", "Upto=3"]).fails(3, &["stored rule no-overlap", "2 in all"]);

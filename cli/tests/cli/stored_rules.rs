@@ -86,16 +86,10 @@ fn each_check_can_be_stored() {
 }
 
 #[test]
-fn a_limit_on_removed_keys_is_stored_with_a_warning_about_older_writers() {
+fn a_limit_on_removed_keys_is_stored() {
     let sandbox = with_rules(&[]);
     sandbox.run("rules", &["--max-removed=Lake=1"]).fails(2, &["no type Lake"]);
-    assert_eq!(
-        sandbox.run("rules", &["--max-removed=50%"]).succeeds().stderr,
-        "",
-        "they cannot read packed rows"
-    );
-    sandbox.publish("a.csv", ITEMS, &["--packed=false"]).succeeds();
-    sandbox.run("rules", &["--max-removed=10%"]).fails(0, &["older writers", "will refuse to publish"]);
+    assert_eq!(sandbox.run("rules", &["--max-removed=50%"]).succeeds().stderr, "");
     sandbox.run("rules", &["--max-removed=25%"]).succeeds();
     assert_eq!(shown(&sandbox), ["--max-removed 25%"]);
     sandbox.run("delete", &["1", "2", "--max-removed=100%"]).fails(3, &["stored rule max-removed 25%"]);

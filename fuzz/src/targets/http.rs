@@ -10,7 +10,7 @@ use hollowcast_service::configuration::Configuration;
 use hollowcast_service::http::Server;
 use hollowcast_service::metrics::Metrics;
 use hollowcast_service::read::{Datasets, Options, Source};
-use hollowcast_service::serve::{ServeConfiguration, answer};
+use hollowcast_service::serve::{ServeSettings, answer};
 use tokio_util::sync::CancellationToken;
 
 use super::{Target, labelled};
@@ -38,7 +38,7 @@ async fn serve(directory: &Path) -> Result<SocketAddr> {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     let server = Server::bind("127.0.0.1:0".parse()?).await?;
-    let (address, configuration) = (server.address(), ServeConfiguration::load(None)?);
+    let (address, configuration) = (server.address(), ServeSettings::load(None)?);
     tokio::spawn(async move {
         answer(server, datasets, &configuration, &Metrics::new(), CancellationToken::new()).await
     });

@@ -17,7 +17,7 @@ use hollowcast_service::configuration::Configuration;
 use hollowcast_service::http::Server;
 use hollowcast_service::metrics::Metrics;
 use hollowcast_service::read::{Datasets, Options, Source as Followed};
-use hollowcast_service::serve::{ServeConfiguration, answer};
+use hollowcast_service::serve::{ServeSettings, answer};
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::task::JoinSet;
@@ -51,7 +51,7 @@ impl Site {
             state_directory: Some(folder.path().join("state")),
             ..Options::default()
         })?;
-        let configuration = ServeConfiguration::load(None)?;
+        let configuration = ServeSettings::load(None)?;
         let server = Server::bind((Ipv4Addr::LOCALHOST, 0).into()).await?;
         let address = server.address();
         let mut answers = JoinSet::new();

@@ -68,7 +68,7 @@ fn alerts_fire_and_resolve_and_the_dashboard_has_data() {
         standby.process.restart().await?;
         fires(&prometheus, "HollowcastNoStandby", false).await?;
 
-        services.run(&["pin", "s3://reference/airports", "1", "--why", "wrong runways"]).await?;
+        services.run(&["pin", "s3://reference/airports", "1", "--message", "wrong runways"]).await?;
         fires(&prometheus, "HollowcastReadersHeld", true).await?;
         // Some panels show only what is wrong.
         let queries = dashboard()?;

@@ -40,6 +40,8 @@ pub struct Settings {
     pub min_free_bytes: u64,
     /// The bytes a second at which this node copies slots and snapshots.
     pub copy_rate: u64,
+    /// The hash tables, syncs and timer of the storage.
+    pub tuning: Tuning,
     /// The connections to peers. If they have a certificate, the node shows it to its callers and demands theirs.
     pub channels: Channels,
     /// The rights of callers, with TLS.
@@ -48,9 +50,8 @@ pub struct Settings {
     pub schemas: Arc<dyn Schemas>,
 }
 
-/// Further settings. [`Settings`] cannot get new fields, because programs construct it.
+/// The settings of the storage that have defaults.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct Tuning {
     /// The memory for the hash tables of all replicas.
     pub hash_table_bytes: u64,

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use faults::{Faults, panic_in};
 use hollowcast_kv_client::{Channels, Client, DEFAULT_NAMESPACE, Namespace, Operation};
-use hollowcast_kv_node::{Access, Node, Schemas, Settings};
+use hollowcast_kv_node::{Access, Node, Schemas, Settings, Tuning};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
@@ -43,6 +43,7 @@ fn settings(folder: &Path) -> Settings {
         cache_bytes: 1 << 20,
         min_free_bytes: 0,
         copy_rate: 1 << 30,
+        tuning: Tuning::default(),
         channels: Channels::default(),
         access: Access::default(),
         schemas: Arc::new(Untyped),

@@ -4,14 +4,14 @@ use hollowcast::advice::escaped;
 use hollowcast::format::Manifest;
 use serde_json::{Map, Value, json};
 
-/// Describes an author and the reason: `by ada@jobs-2: wrong prices`. An older release may have named no author.
+/// Describes an author and the reason: `by ada@jobs-2: wrong prices`. A stored entry may name no author.
 pub fn author_text(by: &str, why: &str) -> String {
     let (by, why) = (escaped(by), escaped(why));
     let by = if by.is_empty() { String::new() } else { format!("by {by}") };
     if why.is_empty() { by } else { format!("{by}: {why}") }
 }
 
-/// Sums the changes of all types: `+1 -3 ~2` for 1 added, 3 removed and 2 changed records. `-` if an older release published the version.
+/// Sums the changes of all types: `+1 -3 ~2` for 1 added, 3 removed and 2 changed records. `-` if the manifest has no counts.
 pub fn changes_text(manifest: &Manifest) -> String {
     let Some(changes) = manifest.types.iter().map(|summary| summary.changes).collect::<Option<Vec<_>>>()
     else {
@@ -26,7 +26,7 @@ pub fn changes_text(manifest: &Manifest) -> String {
     parts.collect::<Vec<_>>().join(" ")
 }
 
-/// Returns the changes of each type. `null` if an older release published the version.
+/// Returns the changes of each type. `null` if the manifest has no counts.
 pub fn changes_json(manifest: &Manifest) -> Value {
     let changes = manifest.types.iter().map(|summary| {
         let counts = summary.changes?;

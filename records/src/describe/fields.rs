@@ -22,7 +22,7 @@ pub struct FieldUse {
     pub type_name: String,
     /// With its struct: `Item.price`.
     pub name: String,
-    /// `None` if an older release has written the version. A field that the schema lacks is not filled.
+    /// `None` if the version does not tell. A field that the schema lacks is not filled.
     pub is_filled: Option<bool>,
     pub readers: Vec<String>,
 }

@@ -63,13 +63,8 @@ impl Checks {
         }
     }
 
-    /// Adds the checks to a producer whose cycles allow empty types. To empty a type then counts as the removal of its keys.
-    #[must_use]
-    pub fn add_to_feed(&self, producer: ProducerBuilder) -> ProducerBuilder {
-        self.add_to_feed_with_rules(&Rules::default(), producer)
-    }
-
-    /// As [`Checks::add_to_feed`], and also adds `rules`.
+    /// Adds the checks and `rules` to a producer whose cycles allow empty types. To empty a type then counts as the
+    /// removal of its keys.
     #[doc(hidden)]
     #[must_use]
     pub fn add_to_feed_with_rules(&self, rules: &Rules, producer: ProducerBuilder) -> ProducerBuilder {

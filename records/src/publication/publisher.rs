@@ -382,14 +382,14 @@ impl Publisher {
         Ok(())
     }
 
-    /// Says which columns the records leave out, and warns if an older release may have published them.
+    /// Says which columns the records leave out, and warns if only the copy of their list names them.
     fn report_omissions(&self, records: &Records) {
         let Some(own) = &records.omissions else { return };
         let Remembered { omissions, is_recovered, .. } = &own.remembered;
         if *is_recovered {
             let columns = omissions.columns.iter().map(|(name, column)| format!("{name}.{column}"));
             self.warn(&format!(
-                "a writer older than 0.2.2 has published a version without knowing that the dataset omits {}; that applies again now, but check whether the version has the values, and upgrade the writer",
+                "the manifest of the newest version is lost or does not say that the dataset omits {}; that still applies, because a copy of the list says so, but check whether the version has the values",
                 escaped(&columns.collect::<Vec<_>>().join(", "))
             ));
         }

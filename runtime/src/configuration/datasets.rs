@@ -46,7 +46,7 @@ pub(super) fn signing_files(options: &[Setting]) -> [Option<PathBuf>; 2] {
 }
 
 /// Checks the value of a key in `[state]`, and returns it as text.
-pub(super) fn state_text(name: &str, value: &Value) -> Result<String, &'static str> {
+fn state_text(name: &str, value: &Value) -> Result<String, &'static str> {
     let text = match value {
         Value::String(text) => text.clone(),
         // Nobody could tell whether the number was written as an octal one.
@@ -54,12 +54,4 @@ pub(super) fn state_text(name: &str, value: &Value) -> Result<String, &'static s
         number => number.to_string(),
     };
     StateSetting::parse(name, &text).map(|_| text)
-}
-
-/// Returns those options of a store that are settings for its datasets.
-#[doc(hidden)]
-#[must_use]
-pub fn dataset_settings(store: &BTreeMap<String, String>) -> BTreeMap<String, String> {
-    let settings = store.iter().filter(|(name, _)| name.starts_with(SETTING_PREFIX));
-    settings.map(|(name, value)| (name.clone(), value.clone())).collect()
 }

@@ -7,7 +7,6 @@ mod datasets;
 mod error;
 mod given;
 mod log;
-mod released;
 mod secret;
 mod settings;
 
@@ -18,13 +17,10 @@ use serde::de::value::StringDeserializer;
 use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer};
 
-#[doc(hidden)]
-pub use datasets::dataset_settings;
 pub use error::ConfigurationError;
 #[doc(hidden)]
 pub use given::GivenSettings;
 pub use log::{LogConfiguration, LogFormat};
-pub use released::{Additions, StateConfiguration};
 pub use secret::Secret;
 
 /// The variable with the token of the HTTP server. It has no key, so that files contain no secret.
@@ -51,15 +47,6 @@ pub trait Configuration: DeserializeOwned {
     /// The place of the first error, the value found, and the expected one.
     fn load(file: Option<&Path>) -> Result<Self, ConfigurationError> {
         GivenSettings::read::<Self>(file)?.parse()
-    }
-
-    /// As [`Configuration::load`], and also reads the keys for which `Self` has no field: a released struct cannot get another one.
-    ///
-    /// # Errors
-    /// As [`Configuration::load`].
-    fn load_with<A: DeserializeOwned>(file: Option<&Path>) -> Result<(Self, A), ConfigurationError> {
-        let given = GivenSettings::read::<Self>(file)?;
-        Ok((given.parse()?, given.parse()?))
     }
 }
 

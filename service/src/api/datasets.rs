@@ -10,7 +10,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Path, Query, limit};
 use super::revision::numbered;
-use crate::read::answers::{DatasetStatus, DescribedSchema, Difference, Event, Readers, Timeline};
+use crate::read::answers::{DatasetStatus, Difference, Event, Readers, SchemaAnswer, Timeline};
 use crate::read::{HeldPart, VersionParameter, Visible};
 
 /// The number of events in the list of datasets.
@@ -48,7 +48,7 @@ pub(super) struct HeldTimeline {
 #[derive(Serialize, ToSchema)]
 struct HeldSchema {
     #[serde(flatten)]
-    schema: DescribedSchema,
+    schema: SchemaAnswer,
     /// Absent if all types are whole.
     #[serde(skip_serializing_if = "Option::is_none")]
     part: Option<HeldPart>,

@@ -51,9 +51,8 @@ struct Api {
 /// Returns all addresses below `/api`. Streams of events end when `shutdown` is cancelled.
 pub fn router(datasets: Datasets, shutdown: CancellationToken) -> Router {
     let routes = OpenApiRouter::with_openapi(Description::openapi()).nest("/api", routes());
-    let (router, mut description) =
+    let (router, description) =
         routes.with_state(Api { datasets: Guarded::new(datasets), shutdown }).split_for_parts();
-    records::describe_warnings(&mut description);
     let description = description.to_json().expect("the description contains only text");
     let answer = async move || ([(CONTENT_TYPE, "application/json")], description);
     router.route("/api/openapi.json", get(answer)).method_not_allowed_fallback(async || {

@@ -6,9 +6,8 @@ use axum::body::Body;
 use axum::http::header::{CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
-use serde::{Deserialize, Serialize};
-use utoipa::openapi::{ArrayBuilder, OpenApi, RefOr, Schema};
-use utoipa::{IntoParams, PartialSchema};
+use serde::Deserialize;
+use utoipa::IntoParams;
 
 use super::batch_answer::print_batch;
 use super::error::{ApiError, Errors, ForeignKeyAnswer};
@@ -148,32 +147,14 @@ pub(super) async fn search(
     let limit = limit(search.limit.or(search.containing.as_ref().map(|_| 1)))?;
     let deadline = Instant::now() + SEARCH_TIME;
     let Search { q, containing, sort, select, after, .. } = search;
-    let query = RecordQuery { q: q.clone(), sort, select, after, limit, deadline };
-    let page = view.records_containing(&type_name, query, containing.clone()).await?;
+    let query =
+        RecordQuery { q: q.clone(), containing: containing.clone(), sort, select, after, limit, deadline };
+    let mut page = view.records(&type_name, query).await?;
+    page.warnings = view.warnings(&type_name, &q, containing.as_deref());
     // The next search can find more if the time has ended.
     let is_complete = page.matches.is_some();
-    let answer =
-        axum::Json(WarnedPage { page, warnings: view.warnings(&type_name, &q, containing.as_deref()) });
+    let answer = axum::Json(page);
     Ok(if is_complete { tagged(&view, answer) } else { numbered(&view, answer) })
-}
-
-/// A page with the member `warnings`. [`RecordPage`] is released, so it cannot get that field.
-#[derive(Serialize)]
-struct WarnedPage {
-    #[serde(flatten)]
-    page: RecordPage,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
-}
-
-/// Adds the member of [`WarnedPage`] to the description of a page.
-pub(super) fn describe_warnings(description: &mut OpenApi) {
-    let page = description.components.as_mut().and_then(|all| all.schemas.get_mut("RecordPage"));
-    let Some(RefOr::T(Schema::Object(page))) = page else { unreachable!("a search answers with a page") };
-    let warnings = ArrayBuilder::new()
-        .items(String::schema())
-        .description(Some("Filters that may not mean what they seem to; absent if there is none."));
-    page.properties.insert("warnings".to_owned(), warnings.into());
 }
 
 /// Records by a list of keys

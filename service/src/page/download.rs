@@ -34,12 +34,11 @@ pub(super) async fn csv(visit: &Visit, view: &View) -> Result<Response, Failure>
     let Visit { subject, parameters, names, .. } = visit;
     let permit = DOWNLOADS.acquire().await.expect("it is never closed");
     let query = RecordQuery::new(parameters.q.trim(), 0, Instant::now() + PATIENCE);
-    let query = RecordQuery { sort: parameters.sort.clone(), ..query };
-    let (source, type_name, containing) =
-        (view.clone(), names.type_name.clone(), parameters.containing.clone());
-    let built = blocking(move || {
-        source.csv(&type_name, query, containing.as_deref()).map(|file| Download { file, _permit: permit })
-    });
+    let query =
+        RecordQuery { sort: parameters.sort.clone(), containing: parameters.containing.clone(), ..query };
+    let (source, type_name) = (view.clone(), names.type_name.clone());
+    let built =
+        blocking(move || source.csv(&type_name, query).map(|file| Download { file, _permit: permit }));
     let download = built.await.map_err(|error| match error {
         ReadError::Invalid(reason) => Failure::plain(
             StatusCode::BAD_REQUEST,

@@ -187,9 +187,10 @@ async fn records(visit: Visit) -> Result<Response, Failure> {
     let query = RecordQuery {
         sort: parameters.sort.clone(),
         after: parameters.after.clone(),
+        containing: parameters.containing.clone(),
         ..RecordQuery::new(parameters.q.trim(), records::LIMIT, Instant::now() + PATIENCE)
     };
-    let found = view.records_containing(&names.type_name, query.clone(), parameters.containing.clone()).await;
+    let found = view.records(&names.type_name, query.clone()).await;
     let examples_of = |page: &RecordPage| Some(examples::filters(page.records.first()?, &page.key));
     let mut examples = found.as_ref().ok().and_then(examples_of);
     if examples.is_none() {

@@ -4,10 +4,10 @@ use maud::{Markup, html};
 
 use super::subject::{Page, Subject, Tab};
 use super::words::{bytes, count, number};
-use crate::read::answers::{DescribedField, DescribedSchema, DescribedType};
+use crate::read::answers::{FieldSchema, SchemaAnswer, TypeSchema};
 
 /// Shows the fields of all types with their memory, and then `readers`.
-pub(super) fn page(subject: &Subject, schema: &DescribedSchema, readers: Option<Markup>) -> Markup {
+pub(super) fn page(subject: &Subject, schema: &SchemaAnswer, readers: Option<Markup>) -> Markup {
     let address = subject.address(&["schema"]);
     subject.render(Page {
         tab: Tab::Schema,
@@ -29,7 +29,7 @@ pub(super) fn page(subject: &Subject, schema: &DescribedSchema, readers: Option<
     })
 }
 
-fn answer(types: &[DescribedType]) -> Markup {
+fn answer(types: &[TypeSchema]) -> Markup {
     let [record_type] = types else { return html! { (count(types.len() as u64, "type")) "." } };
     html! {
         "One type, " (record_type.name) ", "
@@ -38,7 +38,7 @@ fn answer(types: &[DescribedType]) -> Markup {
     }
 }
 
-fn fields(record_type: &DescribedType, has_heading: bool) -> Markup {
+fn fields(record_type: &TypeSchema, has_heading: bool) -> Markup {
     let largest = record_type.fields.iter().filter_map(|field| field.bytes).max();
     html! {
         section {
@@ -70,7 +70,7 @@ fn fields(record_type: &DescribedType, has_heading: bool) -> Markup {
     }
 }
 
-fn row(record_type: &DescribedType, field: &DescribedField, largest: Option<u64>) -> Markup {
+fn row(record_type: &TypeSchema, field: &FieldSchema, largest: Option<u64>) -> Markup {
     let share = |size: u64| format!("{}%", (100 * size).div_ceil(largest.unwrap_or(1).max(1)));
     html! {
         tr {

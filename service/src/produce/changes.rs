@@ -43,15 +43,15 @@ pub async fn produce_changes<S: ChangeSource>(
     let feed = Feed {
         dataset: dataset.clone(),
         interval,
-        snapshot_every: configuration.source.snapshot_every.unwrap_or(DEFAULT_SNAPSHOT_EVERY),
+        snapshot_every: configuration.snapshot_every.unwrap_or(DEFAULT_SNAPSHOT_EVERY),
         message: configuration.message,
         bus,
         state_dir: configuration.state_dir,
         retention: configuration.retention,
         safeguards: Some(Safeguards {
             context,
-            checks: configuration.checks,
-            rules: configuration.source.rules,
+            checks: configuration.checks.usual,
+            rules: configuration.checks.rules,
             wording: wording::settings,
             set_policy: Box::new(set_policy),
         }),
@@ -78,9 +78,9 @@ impl ProducerConfiguration {
         context.allow_missing = self.source.allow_missing;
         context.widen = self.source.widen;
         context.new_type = self.source.new_type;
-        context.deltas = self.source.deltas;
-        context.parts = self.source.parts;
-        context.packed_snapshots = self.source.packed_snapshots;
+        context.deltas = self.deltas;
+        context.parts = self.parts;
+        context.packed_snapshots = self.packed_snapshots;
         context.replace_version = self.source.replace_version;
         context.max_lag = self.source.max_lag;
         Ok(context)

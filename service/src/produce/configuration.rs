@@ -4,39 +4,60 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use hollowcast::format::MAX_LINKS;
 use hollowcast::producer::Deltas;
-use hollowcast::{Dataset, Result};
+use hollowcast::{Dataset, Part, Result};
 use hollowcast_records::ingest::{Delimiter, Duplicates, Encoding, FileSearch, Format, TextOptions};
 use hollowcast_records::publication::{Checks, ColumnType, Reference, Rules, TypedKey, TypedPath};
 use hollowcast_runtime::feed::Fill;
 use hollowcast_runtime::http::MonitoringConfiguration;
 use hollowcast_runtime::producing::RetentionConfiguration;
+use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
-use super::tables::Tables;
-use crate::configuration::{Configuration, ConfigurationError, LogConfiguration, optional, time_limit};
+use crate::configuration::{
+    Configuration, ConfigurationError, LogConfiguration, optional, optional_switch, time_limit,
+};
 use crate::rollout::RolloutConfiguration;
 
 /// The configuration of the producer service. `produce.toml` explains the keys.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(from = "Tables")]
 pub struct ProducerConfiguration {
     /// The URL of the dataset.
     pub dataset: String,
     /// The URL of the message bus.
+    #[serde(deserialize_with = "optional")]
     pub bus: Option<String>,
     /// The state directory; none for the default one.
+    #[serde(deserialize_with = "optional")]
     pub state_dir: Option<PathBuf>,
     /// The message of each version; empty for the name of the source.
     pub message: String,
     /// The longest time for a shutdown.
+    #[serde(with = "humantime_serde")]
     pub shutdown_timeout: Duration,
+    /// The number of versions after which a snapshot is due; none for the default of the source.
+    #[serde(deserialize_with = "snapshot_every")]
+    pub snapshot_every: Option<u64>,
+    /// What deltas contain of a changed record; none keeps the choice of the dataset.
+    #[serde(deserialize_with = "deltas")]
+    pub deltas: Option<Deltas>,
+    /// Into how many parts consumers may split a type; none keeps the choice of the dataset.
+    #[serde(deserialize_with = "parts")]
+    pub parts: Option<u32>,
+    /// Whether snapshots have packed rows; none keeps the choice of the dataset.
+    #[serde(deserialize_with = "optional_switch")]
+    pub packed_snapshots: Option<bool>,
     /// Options of the store.
     pub store: BTreeMap<String, String>,
     /// The source of the records.
     pub source: SourceConfiguration,
+    #[serde(rename = "postgres", deserialize_with = "has_url")]
+    reads_postgres: bool,
+    #[serde(rename = "kafka", deserialize_with = "has_url")]
+    reads_kafka: bool,
     /// Checks of each version.
-    pub checks: Checks,
+    pub checks: ChecksConfiguration,
     /// The policy for rollouts, and their checks.
     pub rollout: RolloutConfiguration,
     /// The deletion of old versions.
@@ -45,6 +66,18 @@ pub struct ProducerConfiguration {
     pub http: MonitoringConfiguration,
     /// The log.
     pub log: LogConfiguration,
+}
+
+/// The table `[checks]` of the configuration.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ChecksConfiguration {
+    /// The checks of counts and references.
+    #[serde(flatten)]
+    pub usual: Checks,
+    /// The rules for values.
+    #[serde(flatten)]
+    pub rules: Rules,
 }
 
 /// The table `[source]` of the configuration.
@@ -168,27 +201,6 @@ pub struct SourceConfiguration {
     /// The time for which the changes of a streaming source may be held up before the service is not ready.
     #[serde(default, with = "humantime_serde")]
     pub max_lag: Option<Duration>,
-    /// The number of versions after which a snapshot is due; none for the default of the source. Its key is outside this table.
-    #[serde(skip)]
-    pub snapshot_every: Option<u64>,
-    /// What deltas contain of a changed record; none keeps the choice of the dataset. Its key is outside this table.
-    #[serde(skip)]
-    pub deltas: Option<Deltas>,
-    /// Into how many parts consumers may split a type; none keeps the choice of the dataset. Its key is outside this table.
-    #[serde(skip)]
-    pub parts: Option<u32>,
-    /// Whether snapshots have packed rows; none keeps the choice of the dataset. Its key is outside this table.
-    #[serde(skip)]
-    pub packed_snapshots: Option<bool>,
-    /// The names of the tables of streaming sources that have a URL.
-    #[serde(skip)]
-    pub streams: Vec<&'static str>,
-    /// The rules for values, whose keys are in the table `[checks]`.
-    #[serde(skip)]
-    pub rules: Rules,
-    /// A copy of the settings for the dataset, which stays if a program replaces the options of the store.
-    #[serde(skip)]
-    pub(super) dataset_settings: BTreeMap<String, String>,
 }
 
 impl SourceConfiguration {
@@ -209,8 +221,7 @@ impl SourceConfiguration {
         options.short_rows = self.short_rows;
         options.escapes = self.escapes;
         options.duplicates = self.duplicates;
-        options.sheet = self.sheet.clone();
-        self.sheets.iter().for_each(|sheet| options.add_sheet(sheet.clone()));
+        options.sheet = self.sheet.iter().chain(&self.sheets).cloned().collect();
         options.allow_zero_formulas = self.allow_zero_formulas;
         options.quoted_escapes = self.quoted_escapes;
         options.inline_comments = self.inline_comments;
@@ -234,15 +245,21 @@ impl Configuration for ProducerConfiguration {
 }
 
 impl ProducerConfiguration {
+    /// Returns the names of the tables of streaming sources that have a URL.
+    #[must_use]
+    pub fn streams(&self) -> Vec<&'static str> {
+        let tables = [("postgres", self.reads_postgres), ("kafka", self.reads_kafka)];
+        tables.into_iter().filter_map(|(name, has_url)| has_url.then_some(name)).collect()
+    }
+
     /// Checks what the single settings cannot show.
     ///
     /// # Errors
     /// Missing or contradictory settings.
     pub fn check(&self) -> Result<(), ConfigurationError> {
-        let source = &self.source;
-        let sources =
-            usize::from(!source.files.is_empty()) + source.command.iter().len() + source.streams.len();
-        if !source.streams.is_empty() {
+        let (source, streams) = (&self.source, self.streams());
+        let sources = usize::from(!source.files.is_empty()) + source.command.iter().len() + streams.len();
+        if !streams.is_empty() {
             source.fills().map_err(|error| ConfigurationError::new("source.fill", error.to_string()))?;
         }
         let (place, reason) = match sources {
@@ -250,18 +267,18 @@ impl ProducerConfiguration {
                 ("dataset", "name the dataset to publish, such as s3://bucket/airports")
             }
             0 => ("source", "set `files`, or `command`, or the `url` of [postgres] or [kafka]"),
-            2.. if source.streams.is_empty() => ("source", "set either `files` or `command`, not both"),
+            2.. if streams.is_empty() => ("source", "set either `files` or `command`, not both"),
             2.. => ("source", "set only one of source.files, source.command, postgres.url and kafka.url"),
             _ if source.command.is_some() && source.every.is_zero() => {
                 ("source.every", "the command needs a pause between its runs")
             }
-            _ if !source.streams.is_empty() && source.columns.iter().any(ColumnType::has_pattern) => {
+            _ if !streams.is_empty() && source.columns.iter().any(ColumnType::has_pattern) => {
                 ("source.columns", "only files and commands can have a pattern for dates; remove it")
             }
-            _ if !source.streams.is_empty() && !source.omit.is_empty() => {
+            _ if !streams.is_empty() && !source.omit.is_empty() => {
                 ("source.omit", "only files and commands can omit columns; remove it")
             }
-            _ if !source.streams.is_empty() && !source.include.is_empty() => {
+            _ if !streams.is_empty() && !source.include.is_empty() => {
                 ("source.include", "only files and commands omit columns; remove it")
             }
             _ if source.thousands && source.decimal_comma => {
@@ -285,8 +302,7 @@ impl ProducerConfiguration {
     }
 
     pub(super) fn file_search(&self) -> Result<FileSearch> {
-        let options = self.store.iter().chain(&self.source.dataset_settings);
-        let options: Vec<_> = options.map(|(key, value)| (key.as_str(), value.as_str())).collect();
+        let options: Vec<_> = self.store.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         FileSearch::new(
             self.source.files.clone(),
             self.source.marker.clone(),
@@ -294,6 +310,34 @@ impl ProducerConfiguration {
             &options,
         )
     }
+}
+
+/// Reads the table of a streaming source, which reads its other keys itself.
+fn has_url<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+    #[derive(Deserialize)]
+    struct StreamTable {
+        url: String,
+    }
+    Ok(!StreamTable::deserialize(deserializer)?.url.is_empty())
+}
+
+fn snapshot_every<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    match u64::deserialize(deserializer)? {
+        0 => Ok(None),
+        versions if versions <= MAX_LINKS as u64 => Ok(Some(versions)),
+        _ => Err(D::Error::custom(format!("expected at most {MAX_LINKS} versions"))),
+    }
+}
+
+fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
+    match u32::deserialize(deserializer)? {
+        0 => Ok(None),
+        count => Part::new(0, count).map(|_| Some(count)).map_err(D::Error::custom),
+    }
+}
+
+fn deltas<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Deltas>, D::Error> {
+    optional::<String, D>(deserializer)?.map(|text| text.parse().map_err(D::Error::custom)).transpose()
 }
 
 fn files<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<TypedPath>, D::Error> {

@@ -16,7 +16,6 @@ mod privacy;
 mod publisher;
 mod rollouts;
 mod source;
-mod tables;
 mod turn;
 mod wording;
 
@@ -43,7 +42,7 @@ use crate::metrics::Metrics;
 use crate::rollout::RolloutMetrics;
 use crate::shutdown;
 pub use changes::produce_changes;
-pub use configuration::ProducerConfiguration;
+pub use configuration::{ChecksConfiguration, ProducerConfiguration};
 use ending::Shutdown;
 pub use hollowcast_runtime::http::MonitoringConfiguration;
 pub use hollowcast_runtime::producing::{Outage, ProducerMetrics, RetentionConfiguration, retention};
@@ -200,19 +199,19 @@ impl ProducerService {
         let mut producer = Producer::builder(&self.dataset, Schema::default())
             .memory(Memory::Mapped(self.configuration.state_dir.clone()))
             .writer(writer())
-            .snapshot_every(self.configuration.source.snapshot_every.unwrap_or(DEFAULT_SNAPSHOT_EVERY))
+            .snapshot_every(self.configuration.snapshot_every.unwrap_or(DEFAULT_SNAPSHOT_EVERY))
             .background_snapshots(true)
             .listener(Arc::clone(&self.metrics) as _);
         if let Some(bus) = &self.bus {
             producer = producer.bus(bus);
         }
-        if let Some(deltas) = self.configuration.source.deltas {
+        if let Some(deltas) = self.configuration.deltas {
             producer = producer.deltas(deltas);
         }
-        if let Some(parts) = self.configuration.source.parts {
+        if let Some(parts) = self.configuration.parts {
             producer = producer.parts(parts);
         }
-        if let Some(are_packed) = self.configuration.source.packed_snapshots {
+        if let Some(are_packed) = self.configuration.packed_snapshots {
             producer = producer.packed_snapshots(are_packed);
         }
         self.publisher.stand_by(producer)

@@ -29,8 +29,8 @@ pub(super) fn configured(configuration: &ProducerConfiguration) -> Publisher {
         ..InputOptions::default()
     };
     Publisher::new(options)
-        .checks(configuration.checks.clone())
-        .rules(source.rules.clone())
+        .checks(configuration.checks.usual.clone())
+        .rules(configuration.checks.rules.clone())
         .references(source.references.clone())
         .wording(settings)
         .notices(|text| tracing::info!("{text}"))

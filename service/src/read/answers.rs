@@ -3,7 +3,6 @@
 //! Times are RFC 3339 in JSON. Records, keys and values are JSON as `hollowcast get` prints it.
 
 mod fleet;
-mod released;
 mod schema;
 
 use std::collections::BTreeMap;
@@ -16,8 +15,7 @@ use utoipa::ToSchema;
 
 pub(crate) use fleet::{Reader, Readers};
 pub use fleet::{Rollout, RolloutState};
-pub use released::{FieldSchema, Fleet, FleetMember, SchemaAnswer, TypeSchema};
-pub(crate) use schema::{DescribedField, DescribedSchema, DescribedType};
+pub(crate) use schema::{FieldSchema, SchemaAnswer, TypeSchema};
 
 /// A point in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ToSchema)]
@@ -97,7 +95,7 @@ pub struct VersionSummary {
     pub version: u64,
     /// When it was created; none if the store has not answered since this service started.
     pub created_at: Option<Time>,
-    /// User and host that published it; empty if an older release did.
+    /// User and host that published it; empty if the manifest names no author.
     pub writer: String,
     /// Why it was published; may be empty.
     pub message: String,
@@ -122,7 +120,7 @@ pub struct TypeSummary {
     pub name: String,
     /// Number of records.
     pub records: u64,
-    /// The changes of the version; none if an older release published it.
+    /// The changes of the version; none if its manifest has no counts.
     pub changes: Option<ChangeCounts>,
 }
 
@@ -286,6 +284,9 @@ pub struct RecordPage {
     pub keys: Vec<String>,
     /// Pass this as `after` for the next page; none at the end.
     pub next: Option<String>,
+    /// Filters that may not mean what they seem to; absent if there is none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A record and its past.

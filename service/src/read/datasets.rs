@@ -219,11 +219,6 @@ impl Datasets {
         self.0.options.sources.iter().map(Source::url).collect()
     }
 
-    /// Returns a source that was opened without a trust file.
-    pub(crate) fn source_without_trust(&self) -> Option<&Source> {
-        self.0.options.sources.iter().find(|source| source.trust_file().is_none())
-    }
-
     /// Returns the size of the state directory; `None` if it cannot be listed.
     #[must_use]
     pub fn state_directory_bytes(&self) -> Option<u64> {

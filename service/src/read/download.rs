@@ -13,12 +13,7 @@ pub(crate) const DOWNLOAD_RECORDS: usize = 100_000;
 const BYTES: usize = 32 << 20;
 
 /// Returns the file, or an error if it would lack a match.
-pub(super) fn csv(
-    version: &Prepared,
-    type_name: &str,
-    asked: RecordQuery,
-    containing: Option<&str>,
-) -> Result<Vec<u8>, ReadError> {
+pub(super) fn csv(version: &Prepared, type_name: &str, asked: RecordQuery) -> Result<Vec<u8>, ReadError> {
     let too_large = || {
         ReadError::Invalid(format!(
             "a download holds at most {DOWNLOAD_RECORDS} records and {} MiB: narrow the search, or use `hollowcast export`",
@@ -26,7 +21,7 @@ pub(super) fn csv(
         ))
     };
     let asked = RecordQuery { after: None, limit: DOWNLOAD_RECORDS + 1, ..asked };
-    let (rows, page) = search::matches(version, type_name, &asked, containing)?;
+    let (rows, page) = search::matches(version, type_name, &asked)?;
     if rows.len() > DOWNLOAD_RECORDS {
         return Err(too_large());
     }

@@ -14,7 +14,7 @@ use hollowcast::tasks::log_fields::with_version;
 use hollowcast::tools::TypeStats;
 use hollowcast_records::describe::fields::type_text;
 
-use super::answers::{DescribedField, DescribedSchema, DescribedType};
+use super::answers::{FieldSchema, SchemaAnswer, TypeSchema};
 use super::prepared::Prepared;
 
 /// The sizes of a dataset's fields. Measuring reads all records, so it happens in the background and only if somebody looks at the schema.
@@ -56,12 +56,12 @@ impl Sizes {
 }
 
 /// Describes the schema of a version.
-pub(super) fn answer(version: &Prepared) -> DescribedSchema {
+pub(super) fn answer(version: &Prepared) -> SchemaAnswer {
     let (state, sizes) = (&version.state, version.sizes.of(&version.state, version.content));
     let schema = state.schema();
     let types = schema.types().iter().zip(0..).map(|(record_type, index)| {
         let sizes = sizes.iter().find(|sizes| sizes.name == record_type.name);
-        DescribedType {
+        TypeSchema {
             name: record_type.name.clone(),
             key: schema.key_names(TypeIndex(index)),
             records: state.held(&record_type.name).map_or(0, Table::len),
@@ -69,17 +69,17 @@ pub(super) fn answer(version: &Prepared) -> DescribedSchema {
             fields: fields(schema, record_type, sizes),
         }
     });
-    DescribedSchema { version: version.version(), types: types.collect(), text: schema.to_text() }
+    SchemaAnswer { version: version.version(), types: types.collect(), text: schema.to_text() }
 }
 
-fn fields(schema: &Schema, record_type: &RecordType, sizes: Option<&TypeStats>) -> Vec<DescribedField> {
+fn fields(schema: &Schema, record_type: &RecordType, sizes: Option<&TypeStats>) -> Vec<FieldSchema> {
     let parent = schema.structure(record_type.structure);
     let described = parent.fields.iter().enumerate().map(|(index, field)| {
         let is_key = record_type.key.iter().any(|path| path.0 == [index as u16]);
         let (value_type, is_optional) = value_of(schema, field);
         let name = field.shown_name();
         let size = sizes.and_then(|sizes| sizes.fields.iter().find(|size| size.name == name));
-        DescribedField {
+        FieldSchema {
             name: name.to_owned(),
             value_type,
             logical_type: logical_type(schema, parent, field),

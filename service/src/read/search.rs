@@ -28,12 +28,11 @@ pub(super) fn page(
     version: &Prepared,
     type_name: &str,
     asked: &RecordQuery,
-    containing: Option<&str>,
 ) -> Result<RecordPage, ReadError> {
     let (schema, (plan, _)) = (version.state.schema(), version.find(type_name)?);
     let select = fields(&asked.select)?;
     let selection = Selection::new(schema, plan.index, &select)?;
-    let (rows, mut page) = matches(version, type_name, asked, containing)?;
+    let (rows, mut page) = matches(version, type_name, asked)?;
     for row in rows {
         let record = record_json(schema, &version.plans.printer, &plan.name, row)?;
         page.keys.extend(plan.has_key().then(|| RecordKey::of(schema, &plan.name, &record).shown()));
@@ -47,13 +46,12 @@ pub(super) fn matches<'v>(
     version: &'v Prepared,
     type_name: &str,
     asked: &'v RecordQuery,
-    containing: Option<&'v str>,
 ) -> Result<(Vec<Row<'v>>, RecordPage), ReadError> {
     let (plan, table) = version.find(type_name)?;
     refuse_partial(type_name, table.part(), "a list or a search")?;
     let cursor = asked.after.as_deref().map(str::parse).transpose()?.unwrap_or_default();
-    let search = Search { version, plan, table, asked, containing, cursor };
-    let is_list = asked.q.trim().is_empty() && asked.sort.is_empty() && containing.is_none();
+    let search = Search { version, plan, table, asked, cursor };
+    let is_list = asked.q.trim().is_empty() && asked.sort.is_empty() && asked.containing.is_none();
     if is_list { search.list() } else { search.find() }
 }
 
@@ -62,7 +60,6 @@ struct Search<'v> {
     plan: &'v TypePlan,
     table: &'v Table,
     asked: &'v RecordQuery,
-    containing: Option<&'v str>,
     cursor: Cursor,
 }
 
@@ -83,13 +80,13 @@ impl<'v> Search<'v> {
     fn find(&self) -> Result<(Vec<Row<'v>>, RecordPage), ReadError> {
         let (RecordQuery { sort, after, limit, deadline, .. }, cursor) = (self.asked, &self.cursor);
         let address = self.address();
-        let containing = self.containing.or(address.as_deref());
+        let containing = self.asked.containing.as_deref().or(address.as_deref());
         let (query, named) = match address {
             Some(_) => (Query::new(&self.version.state, self.plan.index, &[])?, self.named()),
             None => self.query()?,
         };
         let mut query = containing.into_iter().try_fold(query, Query::containing)?;
-        let first = named.filter(|_| sort.is_empty() && self.containing.is_none());
+        let first = named.filter(|_| sort.is_empty() && self.asked.containing.is_none());
         if let Some(first) = first {
             query = query.and(move |row| !is_same(first, row));
         }
@@ -119,7 +116,7 @@ impl<'v> Search<'v> {
 
     /// Returns the question for the records that contain an address, if the search is one and the type has ranges of them.
     fn address(&self) -> Option<String> {
-        let address: IpAddr = self.asked.q.trim().parse().ok().filter(|_| self.containing.is_none())?;
+        let address: IpAddr = self.asked.q.trim().parse().ok().filter(|_| self.asked.containing.is_none())?;
         let field = address_fields(self.version.state.schema(), self.table)?;
         Some(Condition { field, operator: Operator::Equal, value: Some(address.to_string()) }.to_string())
     }
@@ -173,6 +170,7 @@ impl<'v> Search<'v> {
             keys: Vec::new(),
             records: Vec::new(),
             next: next.map(|next| next.to_string()),
+            warnings: Vec::new(),
         }
     }
 }

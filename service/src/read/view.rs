@@ -8,7 +8,7 @@ use axum::http::HeaderValue;
 use hollowcast::state::Row;
 use serde_json::value::RawValue;
 
-use super::answers::{DescribedSchema, RecordPage, SchemaAnswer};
+use super::answers::{RecordPage, SchemaAnswer};
 use super::older::Lease;
 use super::part::refuse_foreign;
 use super::prepared::{Prepared, TypePlan};
@@ -36,6 +36,8 @@ pub(crate) struct ParsedKeys {
 pub struct RecordQuery {
     /// A key, or filters and words. All filters hold, and all words occur in texts of the record, in upper or lower case. Empty for all records.
     pub q: String,
+    /// Only records that contain a value, as in `first,last=VALUE`.
+    pub containing: Option<String>,
     /// Fields to sort by, separated by commas; `-` before a field sorts downwards.
     pub sort: String,
     /// Fields to return, separated by commas. Empty for all fields.
@@ -52,7 +54,15 @@ impl RecordQuery {
     /// Asks for the first page of whole records.
     #[must_use]
     pub fn new(q: &str, limit: usize, deadline: Instant) -> Self {
-        Self { q: q.to_owned(), sort: String::new(), select: String::new(), after: None, limit, deadline }
+        Self {
+            q: q.to_owned(),
+            containing: None,
+            sort: String::new(),
+            select: String::new(),
+            after: None,
+            limit,
+            deadline,
+        }
     }
 }
 
@@ -158,28 +168,13 @@ impl View {
     /// # Errors
     /// [`ReadError::UnknownType`], [`ReadError::Filter`], [`ReadError::TooSlow`], [`ReadError::OnlyPart`], and [`ReadError::Invalid`] for a wrong [`RecordQuery::after`].
     pub async fn records(&self, type_name: &str, query: RecordQuery) -> Result<RecordPage, ReadError> {
-        self.records_containing(type_name, query, None).await
-    }
-
-    /// As [`View::records`], for those that contain a value as in `first,last=VALUE`. [`RecordQuery`] is released, so it cannot get that field.
-    pub(crate) async fn records_containing(
-        &self,
-        type_name: &str,
-        query: RecordQuery,
-        containing: Option<String>,
-    ) -> Result<RecordPage, ReadError> {
         let (view, type_name) = (self.clone(), type_name.to_owned());
-        blocking(move || search::page(&view.version, &type_name, &query, containing.as_deref())).await
+        blocking(move || search::page(&view.version, &type_name, &query)).await
     }
 
     /// Returns all matches of a search as CSV, whatever page it names. Blocks the thread.
-    pub(crate) fn csv(
-        &self,
-        type_name: &str,
-        query: RecordQuery,
-        containing: Option<&str>,
-    ) -> Result<Vec<u8>, ReadError> {
-        download::csv(&self.version, type_name, query, containing)
+    pub(crate) fn csv(&self, type_name: &str, query: RecordQuery) -> Result<Vec<u8>, ReadError> {
+        download::csv(&self.version, type_name, query)
     }
 
     /// Tells whether a search for an address finds the records of a type that contain it.
@@ -206,12 +201,12 @@ impl View {
 
     /// Returns the schema. Sizes are measured in the background after the first call; until then, they are absent or those of an earlier version.
     #[must_use]
-    pub fn schema(&self) -> SchemaAnswer {
-        schema::answer(&self.version).into()
+    pub(crate) fn schema(&self) -> SchemaAnswer {
+        schema::answer(&self.version)
     }
 
     /// As [`View::schema`], but fails if the records of a partial type cannot be counted, because the version allows too few parts.
-    pub(crate) fn counted_schema(&self) -> Result<DescribedSchema, ReadError> {
+    pub(crate) fn counted_schema(&self) -> Result<SchemaAnswer, ReadError> {
         let types = self.version.state.schema().types();
         types.iter().try_for_each(|record_type| self.version.find(&record_type.name).map(drop))?;
         Ok(schema::answer(&self.version))

@@ -21,10 +21,6 @@ pub struct IndexesConfiguration {
     interval: Vec<IndexedFields>,
     #[serde(default)]
     prefix_ignore_case: Vec<IndexedFields>,
-    /// A copy of the settings for datasets, which stays if a program replaces the options of the store in a
-    /// [`ServeConfiguration`](super::ServeConfiguration). No other field of that struct has room for it.
-    #[serde(skip)]
-    pub(super) dataset_settings: BTreeMap<String, String>,
 }
 
 /// The fields of an index: `airports/Airport/country+elevation`. Commas would split the value of an environment variable.

@@ -11,7 +11,6 @@ mod monitoring;
 mod part;
 mod ready;
 mod refreshes;
-mod released;
 mod settings;
 mod traceparent;
 
@@ -26,7 +25,6 @@ pub use access::{AccessConfiguration, TlsConfiguration};
 use gauges::Gauges;
 pub use indexes::IndexesConfiguration;
 pub use part::PartConfiguration;
-pub use released::{ReadyConfiguration, ServeAdditions, ServeConfiguration, answer, serve, serve_with};
 #[doc(hidden)]
 pub use settings::{HttpTable, ServeSettings};
 
@@ -65,12 +63,15 @@ impl ServeSettings {
         let max_unconfirmed = self.ready.max_unconfirmed.as_deref().copied();
         let refresh = crate::read::RefreshTable { max_unconfirmed, ..self.refresh };
         let datasets = Datasets::start_filtered(options, filters, self.indexes.definitions(), refresh)?;
-        Ok(answer_with(server, datasets, &self, &metrics, shutdown).await?)
+        Ok(answer(server, datasets, &self, &metrics, shutdown).await?)
     }
 }
 
 /// Answers questions about `datasets` until `shutdown` is cancelled.
-async fn answer_with(
+///
+/// # Errors
+/// A token or a certificate cannot be read.
+pub async fn answer(
     server: Server,
     datasets: Datasets,
     settings: &ServeSettings,
@@ -100,10 +101,10 @@ mod tests {
     #[test]
     fn metrics_are_documented() {
         let metrics = Metrics::default();
-        let configuration = ServeConfiguration::load(None).unwrap();
+        let configuration = ServeSettings::load(None).unwrap();
         let _ = (Gauges::new(&metrics), refreshes::listeners(&metrics));
         let _ = command::listeners(String::new(), EXEC_TIMEOUT, &metrics);
-        let _ = Guard::new(&configuration.http, &metrics).unwrap();
+        let _ = Guard::new(&configuration.http.server, &metrics).unwrap();
         let _ = access_log::AccessLog::dropped(&metrics);
         assert_documented("Read service", &metrics);
     }

@@ -84,9 +84,7 @@ pub(super) struct ReadyTable {
 /// The shortest limit. Consumers read the log every minute, so that all instances would leave service again and again with a shorter one.
 const MIN_UNCONFIRMED: Duration = Duration::from_secs(120);
 
-pub(super) fn max_unconfirmed<'de, D: Deserializer<'de>>(
-    deserializer: D,
-) -> Result<Option<Serde<Duration>>, D::Error> {
+fn max_unconfirmed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Serde<Duration>>, D::Error> {
     match optional::<Serde<Duration>, D>(deserializer)? {
         Some(limit) if *limit < MIN_UNCONFIRMED => {
             Err(D::Error::custom("expected at least 2m, because the store is asked only every minute"))
@@ -95,7 +93,7 @@ pub(super) fn max_unconfirmed<'de, D: Deserializer<'de>>(
     }
 }
 
-pub(super) fn ring<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+fn ring<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     let ring = String::deserialize(deserializer)?;
     check_ring_name(&ring).map(|()| ring).map_err(D::Error::custom)
 }

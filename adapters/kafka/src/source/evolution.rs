@@ -84,7 +84,7 @@ pub(super) struct Arrivals<'d> {
 }
 
 impl Evolution {
-    /// Reads the tags of a version. Releases before 0.2.0 wrote none.
+    /// Reads the tags of a version. A stored version may have none.
     pub(super) fn of(tags: &Tags) -> Self {
         serde_json::from_str(&long_tag::read(tags, SCHEMAS_TAG)).unwrap_or_default()
     }

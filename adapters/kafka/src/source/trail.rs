@@ -68,7 +68,7 @@ fn fingerprint(message: &Message) -> Option<u32> {
 }
 
 impl Trail {
-    /// Reads the trails of a version. Older releases state none, and may have skipped any message if the source `skips`.
+    /// Reads the trails of a version. A version without them may have skipped any message if the source `skips`.
     pub(super) fn all_of(tags: &Tags, topics: &[Topic], skips: bool) -> Vec<Self> {
         let mut stated: BTreeMap<String, Self> =
             serde_json::from_str(&long_tag::read(tags, TRAIL_TAG)).unwrap_or_default();

@@ -1,6 +1,7 @@
-//! Releases before 0.2.0 did not convert a key or value that is wholly a union or a map: its times stayed counts, and its decimals Base64.
+//! A stored dataset may have a key or value that is wholly a union or a map in its unconverted form: its times are
+//! counts, and its decimals are Base64.
 //!
-//! The fields of their datasets cannot take the converted values, so such messages stay as they are until a replay finds none of them.
+//! Its fields cannot take the converted values, so such messages stay as they are until a replay finds none of them.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};

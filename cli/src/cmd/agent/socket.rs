@@ -85,7 +85,7 @@ impl Drop for Socket {
     }
 }
 
-/// Fails unless an agent answers at `path`. Any answer counts, because release 0.1 refuses `ping`.
+/// Fails unless an agent answers at `path`.
 pub(super) async fn check(path: &Path) -> Result<()> {
     let shown = path.display();
     let mut stream =

@@ -62,8 +62,7 @@ pub(in crate::cmd) struct VersionArgs {
     /// Whether snapshots have packed rows, which need less memory. The dataset remembers this setting; a new one is
     /// packed
     ///
-    /// Release 0.2.1 and older cannot read them, so pass `--packed=false` while any consumer, agent, mirror or writer
-    /// is that old. Changing the setting makes a version with a snapshot. `HOLLOWCAST_PACKED` does not apply.
+    /// Changing the setting makes a version with a snapshot. `HOLLOWCAST_PACKED` does not apply.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     packed: Option<bool>,
     #[command(flatten, next_help_heading = ROLLOUT)]

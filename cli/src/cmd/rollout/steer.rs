@@ -55,7 +55,7 @@ pub(super) struct Reasoned {
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
     /// The reason; `log` shows it
-    #[arg(long, alias = "why", default_value = "", hide_default_value = true, value_name = "WHY")]
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
     message: String,
 }
 

@@ -4,9 +4,6 @@ use std::io::{BufRead, BufReader, Write};
 use std::process::Command;
 use std::time::Instant;
 
-use hollowcast_service::configuration::Configuration;
-use hollowcast_service::serve::ServeConfiguration;
-
 use super::{LOOKUP, Port, bearer, line, prices, publish, replace, serve, start};
 use crate::support::waiting::{PATIENCE, WithDeadline};
 use crate::support::{RunResult, Sandbox};
@@ -32,13 +29,6 @@ fn the_commands_of_the_manual_make_a_token() {
     let (_service, port) = start(&sandbox, &["data/prices", "--tokens-file=tokens.toml"]);
     port.awaits("/readyz", "", 200);
     assert_eq!(port.send("GET", LOOKUP, &header, "").status, 200);
-}
-
-#[test]
-fn a_program_that_would_ignore_the_tokens_does_not_start() {
-    let sandbox = Sandbox::new();
-    let file = sandbox.file("serve.toml", "http.tokens_file = 'tokens.toml'");
-    assert!(ServeConfiguration::load(Some(&file)).unwrap_err().to_string().contains("`serve_with`"));
 }
 
 mod busy {

@@ -154,7 +154,7 @@ async fn records_that_were_read_without_an_omission_are_refused() {
     assert!(error.to_string().contains("omits column cost of Item"), "{error}");
 }
 
-/// This release has omitted `cost` in both samples. In `dropped`, release 0.2.1 has then published it, and deleted the older version.
+/// Both samples omit `cost`. In `dropped`, the only manifest does not say so, and its version has the values.
 #[test]
 fn the_samples_keep_their_omission() {
     for (name, warns) in [("listed", false), ("dropped", true)] {
@@ -172,7 +172,11 @@ fn the_samples_keep_their_omission() {
             sandbox.run("set", &["1", "cost=77"]).fails(3, &["omits the column cost"]);
         }
         let published = sandbox.publish("2.csv", "id,price,cost\n1,9,3\n", &[]).succeeds();
-        assert_eq!(published.stderr.contains("warning: a writer older than 0.2.2"), warns, "{published:?}");
+        assert_eq!(
+            published.stderr.contains("warning: the manifest of the newest version"),
+            warns,
+            "{published:?}"
+        );
         assert!(sandbox.run("get", &["1"]).json()["cost"].is_null());
         assert_eq!(fs::read(&copy).unwrap(), whole);
     }

@@ -80,7 +80,7 @@ fn the_fleet_shows_who_checks_signatures() {
     let older = watch("a-older");
     listed(1);
     drop(older);
-    // Earlier releases leave the two bytes after the place empty.
+    // A report that does not tell has two empty bytes after the place.
     let report = fs::read_dir(site.sandbox.dataset().join("fleet"))
         .unwrap()
         .map(|file| file.unwrap().path())

@@ -57,9 +57,6 @@ pub(crate) struct Feed {
     replace_version: Option<u64>,
     /// Whether snapshots have packed rows, which need less memory. The dataset remembers this setting; a new one is
     /// packed
-    ///
-    /// Release 0.2.1 and older cannot read them, so pass `--packed=false` while any consumer, agent or mirror is that
-    /// old.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     packed: Option<bool>,
     /// Only remove a feed that no longer runs from `status`; the dataset stays
@@ -102,7 +99,6 @@ impl Feed {
         self.store.state.apply();
         file.http.listen = self.listen.unwrap_or(file.http.listen);
         file.store.extend(self.store.options);
-        let file = self.packed.into_iter().fold(file, FeedConfiguration::with_packed_snapshots);
         Ok(FeedConfiguration {
             dataset: self.dataset.unwrap_or(file.dataset),
             namespaces: if self.namespaces.is_empty() { file.namespaces } else { self.namespaces },
@@ -110,6 +106,7 @@ impl Feed {
             bus: self.bus.filter(|url| !url.is_empty()).or(file.bus),
             state_dir: self.store.state_dir.or(file.state_dir),
             replace_version: self.replace_version.unwrap_or(file.replace_version),
+            packed_snapshots: self.packed.or(file.packed_snapshots),
             ..file
         })
     }

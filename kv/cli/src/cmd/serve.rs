@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 use anyhow::Result;
 use clap::Args;
 use hollowcast_kv_client::{NodeId, listed};
-use hollowcast_kv_node::{Node, Settings, Tuning};
+use hollowcast_kv_node::{Node, Settings};
 use hollowcast_runtime::configuration::Configuration;
 use hollowcast_runtime::metrics::Metrics;
 use hollowcast_runtime::output::print;
@@ -68,10 +68,10 @@ impl Serve {
         let is_check = self.check;
         let configuration = self.configuration(common)?;
         common.start_log(&configuration.log)?;
-        let (settings, tuning) = (configuration.settings()?, configuration.tuning()?);
+        let settings = configuration.settings()?;
         match is_check {
             true => print(summary(&settings, configuration.http.listen).as_bytes())?,
-            false => serve(settings, tuning, configuration.http.listen).await?,
+            false => serve(settings, configuration.http.listen).await?,
         }
         Ok(exit::DONE)
     }
@@ -90,18 +90,18 @@ impl Serve {
     }
 }
 
-async fn serve(settings: Settings, mut tuning: Tuning, http: SocketAddr) -> Result<()> {
+async fn serve(mut settings: Settings, http: SocketAddr) -> Result<()> {
     let shutdown = shutdown::on_signal()?;
     let (metrics, started) = (Metrics::new(), Arc::new(OnceLock::new()));
     metrics::of_certificate(&metrics, &settings.channels);
-    tuning.timer = storage_metrics::timer(&metrics);
+    settings.tuning.timer = storage_metrics::timer(&metrics);
     let starting = || vec!["the node opens its data, or waits for its peers".to_owned()];
     let seen = Arc::clone(&started);
     let _monitor = monitor(http, &metrics, move || seen.get().map_or_else(starting, Node::obstacles)).await?;
     let node = tokio::select! {
         biased;
         () = shutdown.cancelled() => return Ok(()),
-        node = Node::start_with(settings, tuning, shutdown.clone()) => node?,
+        node = Node::start(settings, shutdown.clone()) => node?,
     };
     let (measured, checked) = (node.clone(), node.clone());
     metrics::of_node(&metrics, move || measured.status(), move || checked.replica_health());

@@ -86,13 +86,14 @@ impl NodeConfiguration {
             cache_bytes: self.cache_bytes.get(),
             min_free_bytes: self.min_free_bytes,
             copy_rate: self.copy_rate.get(),
+            tuning: self.tuning()?,
             channels: self.channels(self.listen)?,
             access: self.access.clone(),
             schemas: Arc::new(Rules::default()),
         })
     }
 
-    pub(crate) fn tuning(&self) -> Result<Tuning, ConfigurationError> {
+    fn tuning(&self) -> Result<Tuning, ConfigurationError> {
         // Votes and heartbeats wait for syncs too.
         let limit = self.election_timeout / 10;
         if self.sync_delay > limit {
@@ -102,10 +103,11 @@ impl NodeConfiguration {
             );
             return Err(ConfigurationError::new("sync_delay", reason));
         }
-        let mut tuning = Tuning::default();
-        tuning.hash_table_bytes = self.hash_table_bytes;
-        tuning.sync_delay = self.sync_delay;
-        Ok(tuning)
+        Ok(Tuning {
+            hash_table_bytes: self.hash_table_bytes,
+            sync_delay: self.sync_delay,
+            ..Tuning::default()
+        })
     }
 
     /// Reads the certificate of a node or a proxy. Without one, the server must not be open by mistake.
@@ -216,9 +218,7 @@ mod tests {
     fn settings(text: &str) -> Result<Settings, ConfigurationError> {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, text).unwrap();
-        let configuration = NodeConfiguration::load(Some(file.path()))?;
-        configuration.tuning()?;
-        configuration.settings()
+        NodeConfiguration::load(Some(file.path()))?.settings()
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The configuration of a feed.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use hollowcast::Dataset;
@@ -12,11 +12,6 @@ use hollowcast_runtime::configuration::{
 use hollowcast_runtime::http::MonitoringConfiguration;
 use hollowcast_runtime::producing::RetentionConfiguration;
 use serde::Deserialize;
-
-/// The entry of [`FeedConfiguration::store`] that holds the key `packed_snapshots`.
-///
-/// Programs build the configuration by its fields, so it cannot get another one.
-const PACKED_SNAPSHOTS: &str = "hollowcast.feed.packed_snapshots";
 
 /// The configuration of a feed. `feed.toml` explains the keys.
 #[derive(Clone, Debug, Deserialize)]
@@ -36,6 +31,9 @@ pub struct FeedConfiguration {
     pub state_dir: Option<PathBuf>,
     /// A version that may be replaced whatever its origin is.
     pub replace_version: u64,
+    /// Whether snapshots have packed rows. Without it, a dataset keeps its setting, and a new one is packed.
+    #[serde(deserialize_with = "optional_switch")]
+    pub packed_snapshots: Option<bool>,
     /// Options of the store.
     pub store: BTreeMap<String, String>,
     /// The deletion of old versions.
@@ -50,31 +48,9 @@ impl Configuration for FeedConfiguration {
     const DEFAULTS: &'static str = include_str!("../../feed.toml");
     const PREFIX: &'static str = "HOLLOWCAST_KV";
     const OPENS_DATASETS: bool = true;
-
-    fn load(file: Option<&Path>) -> Result<Self, ConfigurationError> {
-        #[derive(Deserialize)]
-        struct FurtherKeys {
-            #[serde(deserialize_with = "optional_switch")]
-            packed_snapshots: Option<bool>,
-        }
-        let (configuration, further) = Self::load_with::<FurtherKeys>(file)?;
-        Ok(further.packed_snapshots.into_iter().fold(configuration, Self::with_packed_snapshots))
-    }
 }
 
 impl FeedConfiguration {
-    /// Sets the key `packed_snapshots`. Without it, a dataset keeps its setting, and a new one is packed.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_packed_snapshots(mut self, are_packed: bool) -> Self {
-        self.store.insert(PACKED_SNAPSHOTS.to_owned(), are_packed.to_string());
-        self
-    }
-
-    pub(super) fn packed_snapshots(&self) -> Option<bool> {
-        self.store.get(PACKED_SNAPSHOTS).map(|value| value == "true")
-    }
-
     /// Opens the dataset with the options for its store, and checks the trust file and the signing key.
     pub fn open_dataset(&self) -> anyhow::Result<Dataset> {
         if self.dataset.is_empty() {
@@ -84,8 +60,7 @@ impl FeedConfiguration {
             )
             .into());
         }
-        let options = self.store.iter().map(|(key, value)| (key.as_str(), value.as_str()));
-        let options: Vec<_> = options.filter(|(key, _)| *key != PACKED_SNAPSHOTS).collect();
+        let options: Vec<_> = self.store.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         let dataset = Dataset::open_with(&self.dataset, &options)?;
         dataset.signs()?;
         Ok(dataset)

@@ -59,7 +59,7 @@ impl ChangeSource for ClusterSource {
     }
 
     fn packed_snapshots(&self) -> Option<bool> {
-        self.configuration.packed_snapshots()
+        self.configuration.packed_snapshots
     }
 
     async fn copy(&mut self) -> Result<FullCopy<Self>> {

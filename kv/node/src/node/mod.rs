@@ -26,7 +26,7 @@ use crate::replica::Replica;
 use crate::server::{Server, Services};
 use crate::store::{Store, with_advice_on_space};
 use crate::throttle::Throttle;
-use crate::{ReplicaHealth, Settings, Statistics, Timer, Tuning, control};
+use crate::{ReplicaHealth, Settings, Statistics, Timer, control};
 pub(crate) use admission::{hello, plan};
 use hosting::Hosting;
 
@@ -61,18 +61,8 @@ pub(crate) struct Host {
 impl Node {
     /// Opens the data folder, founds or joins the cluster if the folder is new, and starts the replicas. The node runs until `shutdown`.
     pub async fn start(settings: Settings, shutdown: CancellationToken) -> anyhow::Result<Self> {
-        Self::start_with(settings, Tuning::default(), shutdown).await
-    }
-
-    /// Does what [`Node::start`] does, with further settings.
-    #[doc(hidden)]
-    pub async fn start_with(
-        settings: Settings,
-        tuning: Tuning,
-        shutdown: CancellationToken,
-    ) -> anyhow::Result<Self> {
         // A task of its own keeps the async code of the node out of the crate that calls this.
-        Host::launch(settings, tuning, shutdown).await?.map(Self).map_err(with_advice_on_space)
+        Host::launch(settings, shutdown).await?.map(Self).map_err(with_advice_on_space)
     }
 
     /// The figures of this node and its replicas.
@@ -122,11 +112,11 @@ impl Node {
 impl Host {
     fn launch(
         settings: Settings,
-        tuning: Tuning,
         shutdown: CancellationToken,
     ) -> tokio::task::JoinHandle<anyhow::Result<Arc<Self>>> {
         tokio::spawn(async move {
-            let (folder, cache_bytes) = (settings.data.clone(), settings.cache_bytes);
+            let (folder, cache_bytes, tuning) =
+                (settings.data.clone(), settings.cache_bytes, settings.tuning.clone());
             let timer = Arc::clone(&tuning.timer);
             let store = Arc::new(
                 tokio::task::spawn_blocking(move || Store::open(&folder, cache_bytes, &tuning)).await??,

@@ -2,8 +2,7 @@
 //!
 //! A follower stores whatever its leader sends, and exits when its disk has no space left. A shard survives that only
 //! if the other voters are a majority. So each answer of a follower says whether its disk is full, and the leader
-//! refuses new values while it would need such a follower to commit them. Followers of older releases do not tell,
-//! and count as having room.
+//! refuses new values while it would need such a follower to commit them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

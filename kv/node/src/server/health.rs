@@ -1,14 +1,13 @@
 //! Reports the replicas that are stuck or damaged.
 //!
-//! This is a service of its own, because a new field of `ReplicaStatus` or a new method of `Admin` would break the
-//! Rust programs that construct or implement them.
+//! This is a service of its own, because `status` of release 0.2.4 asks for it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hollowcast_kv_client::proto::NodeStatus;
 use hollowcast_kv_client::{Client, Error, GroupId, NodeId, Result, within};
-use tonic::{Code, Request, Response};
+use tonic::{Request, Response};
 
 use super::{Reply, Services};
 use crate::proto::health_client::HealthClient;
@@ -39,12 +38,7 @@ pub async fn status_with_problems(
 /// This does not check who answers at the address; the status does.
 async fn problems(client: &Client, node: NodeId) -> Result<BTreeMap<GroupId, String>> {
     let channel = client.options().channels.to(&client.topology().node(node)?.address)?;
-    let request = async {
-        match HealthClient::new(channel).get_problems(ProblemsRequest {}).await {
-            // A node of release 0.2.2 does not look for problems.
-            Err(status) if status.code() == Code::Unimplemented => Ok(BTreeMap::new()),
-            reply => reply.map(|reply| reply.into_inner().problems),
-        }
-    };
-    within(PATIENCE, request).await.map_err(Error::of_read)
+    let mut health = HealthClient::new(channel);
+    let reply = within(PATIENCE, health.get_problems(ProblemsRequest {})).await.map_err(Error::of_read)?;
+    Ok(reply.into_inner().problems)
 }

@@ -21,5 +21,3 @@ pub(super) use shape::observe_tables;
 #[cfg(feature = "parquet")]
 pub(super) use table::{BATCH_ROWS, Batch, BatchSink};
 pub(super) use table::{Rows, TableReader};
-
-pub use crate::released::meaning::{Meaning, Stored};

@@ -1,6 +1,5 @@
 //! The options that settle how a file is read.
 
-use super::workbook::LaterSheets;
 use crate::ingest::{Duplicates, Encoding, Fill};
 
 /// Options for text files and workbooks; see [`Source::with_options`](crate::ingest::Source::with_options).
@@ -109,12 +108,9 @@ pub struct TextOptions {
         arg(long = "json-null", value_name = "[COLUMN=]WORD", help_heading = "JSON")
     )]
     pub json_nulls: Vec<String>,
-    // It must precede `sheet`, which takes the values of the flag away.
-    #[cfg_attr(feature = "clap", command(flatten))]
-    later_sheets: LaterSheets,
     /// Sheet of a workbook, instead of the first visible one that has cells; can be repeated for several types
-    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]NAME", action = clap::ArgAction::Append, help_heading = "Workbooks"))]
-    pub sheet: Option<String>,
+    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]NAME", help_heading = "Workbooks"))]
+    pub sheet: Vec<String>,
     /// Accept 0 as the result of a formula; this holds also if no spreadsheet has calculated the workbook
     #[cfg_attr(feature = "clap", arg(long, help_heading = "Workbooks"))]
     pub allow_zero_formulas: bool,
@@ -124,20 +120,11 @@ pub struct TextOptions {
 }
 
 impl TextOptions {
-    /// Names one more sheet, usually as `TYPE=NAME`.
-    pub fn add_sheet(&mut self, sheet: String) {
-        self.later_sheets.0.push(sheet);
-    }
-
     /// Returns the options of [`TextOptions::fill`] for a type, each as its field and its column.
     #[doc(hidden)]
     #[must_use]
     pub fn fills_of(&self, type_name: &str) -> Vec<(String, String)> {
         let fills = Fill::all_of(&self.fill, type_name, &[type_name.to_owned()]);
         fills.into_iter().map(|fill| (fill.field, fill.column)).collect()
-    }
-
-    pub(super) fn sheets(&self) -> impl Iterator<Item = &str> {
-        self.sheet.iter().chain(&self.later_sheets.0).map(String::as_str)
     }
 }

@@ -40,7 +40,7 @@ impl Declarations {
         let guard = if options.allow_missing { Guard::Nothing } else { Guard::Defaults };
         let mut refused = refused_losses(newest, &standby.unfilled_fields(), next, guard);
         if !refused.is_empty() && !standby.follows_declarations() {
-            // After another kind of writer, release 0.2.1 accepts the loss of a field that has only defaults.
+            // Another kind of writer does not list the fields that it leaves out, so one with only defaults may be lost.
             let with_values = refused_losses(newest, &FieldsByType::default(), next, guard);
             refused.retain(|loss| with_values.contains(loss));
         }

@@ -30,13 +30,6 @@ pub struct NoOverlap {
 rule_as_text!(NoOverlap);
 
 impl NoOverlap {
-    /// Tells whether the periods exclude their start, which older writers cannot check.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn excludes_start(&self) -> bool {
-        self.ends().is_some_and(|ends| ends.excludes_start)
-    }
-
     pub(in crate::publication) fn ends(&self) -> Option<Ends<'_>> {
         let [.., first, last] = &self.fields[..] else { return None };
         Some(Ends::new(first, last))

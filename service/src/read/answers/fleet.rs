@@ -108,7 +108,7 @@ pub(crate) struct Reader {
     pub(crate) stuck: Option<&'static str>,
     /// Its trouble with a version, or the error of its last refresh.
     pub(crate) last_error: Option<String>,
-    /// Whether it checks signatures; none if its release does not report that.
+    /// Whether it checks signatures; none if it does not report that.
     pub(crate) checks_signatures: Option<bool>,
 }
 

@@ -1,26 +1,22 @@
-//! The schema of a version, with all that the API tells.
+//! The schema of a version.
 
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{FieldSchema, SchemaAnswer, TypeSchema};
-
 /// The schema of a version.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = SchemaAnswer)]
-pub(crate) struct DescribedSchema {
+pub(crate) struct SchemaAnswer {
     /// The version.
     pub(crate) version: u64,
     /// The record types.
-    pub(crate) types: Vec<DescribedType>,
+    pub(crate) types: Vec<TypeSchema>,
     /// The schema in the language of Cap'n Proto, for services that read typed records.
     pub(crate) text: String,
 }
 
 /// A record type and its fields.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = TypeSchema)]
-pub(crate) struct DescribedType {
+pub(crate) struct TypeSchema {
     /// The name.
     pub(crate) name: String,
     /// The fields of the key, in order; empty for a set of records.
@@ -30,13 +26,12 @@ pub(crate) struct DescribedType {
     /// Average size of a record in memory; none until it is measured.
     pub(crate) bytes_per_record: Option<f64>,
     /// The fields.
-    pub(crate) fields: Vec<DescribedField>,
+    pub(crate) fields: Vec<FieldSchema>,
 }
 
 /// A field of a record type.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = FieldSchema)]
-pub(crate) struct DescribedField {
+pub(crate) struct FieldSchema {
     /// The name in files and in JSON.
     pub(crate) name: String,
     /// The stored type, such as `Text` or `List(Float64)`.
@@ -50,24 +45,4 @@ pub(crate) struct DescribedField {
     pub(crate) bytes: Option<u64>,
     /// Number of distinct stored values; none for numbers, and until it is measured.
     pub(crate) distinct: Option<u64>,
-}
-
-impl From<DescribedSchema> for SchemaAnswer {
-    fn from(DescribedSchema { version, types, text }: DescribedSchema) -> Self {
-        let field = |DescribedField { name, value_type, is_optional, bytes, distinct, .. }| FieldSchema {
-            name,
-            value_type,
-            is_optional,
-            bytes,
-            distinct,
-        };
-        let record_type = |DescribedType { name, key, records, bytes_per_record, fields }| TypeSchema {
-            name,
-            key,
-            records,
-            bytes_per_record,
-            fields: fields.into_iter().map(field).collect(),
-        };
-        Self { version, types: types.into_iter().map(record_type).collect(), text }
-    }
 }

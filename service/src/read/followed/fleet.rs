@@ -40,11 +40,6 @@ impl Followed {
     ///
     /// # Errors
     /// [`ReadError::NotLoaded`]; [`ReadError::Unavailable`] if the log or the reports cannot be read.
-    pub async fn fleet(&self, limit: usize) -> Result<answers::Fleet, ReadError> {
-        self.readers(limit).await.map(Into::into)
-    }
-
-    /// As [`Followed::fleet`], with all that the API tells.
     pub(crate) async fn readers(&self, limit: usize) -> Result<answers::Readers, ReadError> {
         self.current()?;
         let unavailable = |reason: &str| ReadError::Unavailable(reason.to_owned());

@@ -36,7 +36,7 @@ mod busy {
         let followed = datasets.get("airports").unwrap();
         let hold = || followed.status().hold.map(|hold| (hold.reason, hold.version));
         until(|| hold() == Some((HoldReason::RollingOut, 4))).await;
-        let fleet = followed.fleet(10).await.unwrap();
+        let fleet = followed.readers(10).await.unwrap();
         assert_eq!((fleet.total, fleet.stuck, fleet.versions), (1, 1, [(4, 1)].into()));
         assert_eq!(fleet.consumers[0].last_error.as_deref(), Some("complained about version 4: slow"));
         operator.take_back("slow").await.unwrap();

@@ -21,7 +21,7 @@ pub(super) fn candidates<'t>(source: &Source, tabs: &'t [Tab]) -> Result<Vec<&'t
     // Excel ignores the letter case of these names.
     let find = |name: &str| tabs.iter().find(|tab| tab.name.to_lowercase() == name.to_lowercase());
     let (settings, mut own, mut general) = (source.table(), Vec::new(), Vec::new());
-    for choice in settings.options.sheets() {
+    for choice in settings.options.sheet.iter().map(String::as_str) {
         let is_type = |name: &str| settings.types.all.iter().any(|known| known == name);
         match choice.split_once('=').filter(|(name, _)| is_type(name) && find(choice).is_none()) {
             Some((name, sheet)) if name == settings.types.own => own.push(sheet),
@@ -47,34 +47,5 @@ pub(super) fn candidates<'t>(source: &Source, tabs: &'t [Tab]) -> Result<Vec<&'t
             let error = refused(source, format!("both {first} and {second} are named as its sheet"));
             Err(error.advising("name one sheet for each type, as TYPE=NAME".into()))
         }
-    }
-}
-
-/// The sheets after the first one. They have a field of their own, because the released one holds a single name.
-#[derive(Clone, Debug, Default)]
-pub(in crate::ingest) struct LaterSheets(pub(in crate::ingest) Vec<String>);
-
-#[cfg(feature = "clap")]
-impl clap::FromArgMatches for LaterSheets {
-    fn from_arg_matches(matches: &clap::ArgMatches) -> Result<Self, clap::Error> {
-        Ok(Self(matches.get_many::<String>("sheet").into_iter().flatten().skip(1).cloned().collect()))
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &clap::ArgMatches) -> Result<(), clap::Error> {
-        if matches.contains_id("sheet") {
-            *self = Self::from_arg_matches(matches)?;
-        }
-        Ok(())
-    }
-}
-
-#[cfg(feature = "clap")]
-impl clap::Args for LaterSheets {
-    fn augment_args(command: clap::Command) -> clap::Command {
-        command
-    }
-
-    fn augment_args_for_update(command: clap::Command) -> clap::Command {
-        command
     }
 }

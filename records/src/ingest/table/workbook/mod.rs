@@ -24,7 +24,7 @@ use crate::ingest::source::Meter;
 use crate::ingest::{InputError, Source};
 use book::Book;
 use cells::Cells;
-pub(in crate::ingest) use choice::{LaterSheets, TypeNames};
+pub(in crate::ingest) use choice::TypeNames;
 use conversion::Conversion;
 pub(super) use conversion::without_zeros;
 use notes::Findings;
