@@ -1,5 +1,7 @@
 //! The command line of Hollowcast.
 //!
+//! This crate is internal, and promises no stable API.
+//!
 //! Each command has a module in [`cmd`]. Results are printed to standard output and messages to standard error; [`exit`] lists the exit statuses.
 
 #![forbid(unsafe_code)]
@@ -24,7 +26,6 @@ use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory, FromArgMatches};
 use hollowcast_cli_common::help;
-#[doc(hidden)]
 pub use hollowcast_cli_common::{signing, state_directory};
 use hollowcast_runtime::log_queue;
 use tokio::runtime::Runtime;
@@ -49,7 +50,6 @@ pub fn run() -> ExitCode {
 }
 
 /// Does what [`run`] does, with this text for `--version`. Only the binary knows the commit, so that this crate need not be compiled after each one.
-#[doc(hidden)]
 #[must_use]
 pub fn run_as_version(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();

@@ -2,7 +2,7 @@
 
 use hollowcast::advice::Message;
 use hollowcast::error::without_secrets;
-use hollowcast_records::shell::{for_shell, quoted};
+use hollowcast_records::internal::shell::{for_shell, quoted};
 
 use crate::arguments::Common;
 use crate::output::redacted;

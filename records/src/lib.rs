@@ -7,17 +7,15 @@
 
 #[cfg(feature = "derive")]
 mod collection;
-#[doc(hidden)]
-pub mod describe;
 pub mod export;
 mod field_lines;
 mod fields;
 pub mod filter;
 pub mod ingest;
+#[doc(hidden)]
+pub mod internal;
 mod order;
 pub mod publication;
-#[doc(hidden)]
-pub mod shell;
 
 #[cfg(feature = "derive")]
 pub use collection::{Publish, publish};

@@ -51,7 +51,6 @@ pub struct NotFound(pub String);
 /// Runs the main task of a program, and hands `runtime` back. After a panic, it ends the process with the status 101, as Rust does.
 ///
 /// Unwinding would drop the runtime, which waits for blocked threads for ever while the process looks alive.
-#[doc(hidden)]
 pub fn on_panic<T>(runtime: Runtime, main: impl FnOnce(&Runtime) -> T) -> (T, Runtime) {
     survive_file_size_limit(&runtime);
     let Ok(result) = tasks::catch_blocking("main", || main(&runtime)) else {

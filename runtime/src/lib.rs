@@ -1,4 +1,6 @@
-//! What the programs of Hollowcast share. It has two halves, and each is a feature.
+//! What the programs of Hollowcast share.
+//!
+//! This crate is internal, and promises no stable API. It has two halves, and each is a feature.
 //!
 //! | feature | for | modules |
 //! |---|---|---|
@@ -8,11 +10,8 @@
 #![forbid(unsafe_code)]
 
 mod cold_start;
-#[doc(hidden)]
 pub mod discovery;
-#[doc(hidden)]
 pub mod log_queue;
-#[doc(hidden)]
 pub mod status;
 
 #[cfg(feature = "terminal")]
@@ -27,7 +26,6 @@ pub mod output;
 pub mod progress;
 
 #[cfg(feature = "service")]
-#[doc(hidden)]
 pub mod bus_metric;
 #[cfg(feature = "service")]
 pub mod configuration;

@@ -12,7 +12,6 @@ use tracing_subscriber::filter::LevelFilter;
 
 use crate::exit::Usage;
 #[cfg(feature = "service")]
-#[doc(hidden)]
 pub use crate::json_log::set_dataset;
 use crate::{log_queue, output, progress};
 
@@ -58,7 +57,6 @@ pub fn init_service(
 }
 
 /// From now on, drops log lines, messages and reports of panics rather than wait for standard error.
-#[doc(hidden)]
 pub fn make_non_blocking() {
     log_queue::STDERR.start(stderr());
     std::panic::set_hook(Box::new(|panic| {
@@ -73,7 +71,6 @@ pub fn make_non_blocking() {
 
 /// Passes the text of `message` to `log`, which must log nothing else. Secrets are hidden, but no advice, key,
 /// cell or column is taken for one.
-#[doc(hidden)]
 pub fn log_message(message: &Message, log: fn(&str)) {
     let text = message.redacted(redact);
     IS_REDACTED.set(true);

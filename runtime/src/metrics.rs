@@ -96,7 +96,6 @@ impl Metrics {
     }
 
     /// Registers a histogram that also resolves durations below a millisecond.
-    #[doc(hidden)]
     #[must_use]
     pub fn lookup_histogram(
         &self,
@@ -120,7 +119,6 @@ impl Metrics {
     }
 
     /// Registers the gauge of retired datasets. While it has a dataset, all other samples of that dataset are left out, so that its alerts end.
-    #[doc(hidden)]
     #[must_use]
     pub fn retired_datasets(&self) -> GaugeVec {
         let help =
@@ -129,7 +127,6 @@ impl Metrics {
     }
 
     /// Registers the gauge of failing searches below a `/*`.
-    #[doc(hidden)]
     #[must_use]
     pub fn listing_failing(&self) -> GaugeVec {
         let help = "1 while a `/*` cannot be listed, so that new and deleted datasets go unnoticed. The log has the reason. Absent without a `/*`.";
@@ -195,7 +192,6 @@ fn without_retired(mut families: Vec<MetricFamily>) -> Vec<MetricFamily> {
 }
 
 /// Shows that a version does not fit on the disk of the state directory.
-#[doc(hidden)]
 #[derive(Clone)]
 pub struct SpaceMetric(GaugeVec);
 
@@ -220,7 +216,6 @@ impl SpaceMetric {
 }
 
 /// Fails unless the table below `heading` in `docs/metrics.md` has the definitions of `metrics`. Updates it instead if `UPDATE_DOCS` is set.
-#[doc(hidden)]
 pub fn assert_documented(heading: &str, metrics: &Metrics) {
     // The tests of several services change the page.
     static PAGE: Mutex<()> = Mutex::new(());

@@ -23,7 +23,6 @@ pub fn stdout() -> BufWriter<StdoutLock<'static>> {
 }
 
 /// From now on, treats standard output as a log: [`print()`] drops lines rather than wait or fail.
-#[doc(hidden)]
 pub fn use_as_log() {
     log_queue::STDOUT.start(io::stdout());
 }
@@ -52,7 +51,6 @@ pub fn message(text: impl Display) {
 }
 
 /// Prints like [`message`], but takes no advice, key, cell or column for a secret.
-#[doc(hidden)]
 pub fn print_message(message: &Message) {
     progress::clear();
     let text: String =
@@ -67,7 +65,6 @@ pub(crate) fn write_to_stderr(text: &str) {
 }
 
 /// Hides the secrets in a message, which may quote the arguments and variables of this process.
-#[doc(hidden)]
 #[must_use]
 pub fn redacted(text: &str) -> String {
     let variables =

@@ -1,5 +1,7 @@
 //! The services of Hollowcast.
 //!
+//! This crate is internal, and promises no stable API.
+//!
 //! [`serve`] is the read service: it follows datasets ([`read`]) and answers over HTTP, with JSON for programs ([`api`]) and pages for people.
 //! [`produce`] is the producer service, which publishes files and controls each [`rollout`]. Both services share [`configuration`], [`http`], [`metrics`] and [`shutdown`].
 
@@ -7,7 +9,6 @@
 
 pub mod api;
 pub mod http;
-#[doc(hidden)]
 pub mod mirror;
 pub mod page;
 pub mod produce;

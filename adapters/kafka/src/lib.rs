@@ -78,9 +78,16 @@ mod replacement;
 mod sender;
 mod settings;
 #[cfg(feature = "source")]
-pub mod source;
+mod source;
 mod topic;
 mod watcher;
+
+/// What only the other crates of Hollowcast need. It promises no stable API.
+#[cfg(feature = "source")]
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::source::{KafkaConfiguration, KafkaSource, decode_avro, decode_protobuf};
+}
 
 use std::fmt;
 use std::sync::{Arc, Once};

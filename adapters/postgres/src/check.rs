@@ -8,7 +8,7 @@ use hollowcast::log::Tail;
 use hollowcast::schema::TypeFilter;
 use hollowcast::tools::{History, HistoryOptions};
 use hollowcast::{ErrorKind, Schema};
-use hollowcast_records::describe::fields::VersionFields;
+use hollowcast_records::internal::describe::fields::VersionFields;
 use hollowcast_records::publication::{Checks, Rules};
 use hollowcast_runtime::feed::{ChangeSource, Safeguards, SourceContext};
 

@@ -1,5 +1,7 @@
 //! Publishes the tables of PostgreSQL as a dataset, and follows their changes.
 //!
+//! This crate is internal, and promises no stable API.
+//!
 //! [`PostgresSource`] is a source for `hollowcast_runtime::feed`. Each table of a publication becomes a record type.
 //!
 //! 1. A *copy* creates the replication slot of the dataset anew, and reads all tables in the snapshot at which the slot begins.
@@ -47,11 +49,9 @@ mod text;
 mod transactions;
 
 pub use check::{Findings, check, forget};
-#[doc(hidden)]
 pub use client::parse_untrusted;
 pub use configuration::PostgresConfiguration;
 pub use database::Database;
-#[doc(hidden)]
 pub use mapping::encode_row;
 pub use source::PostgresSource;
 

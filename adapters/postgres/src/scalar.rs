@@ -1,7 +1,8 @@
 //! Converts the text of a number or a boolean to the bits of its field, with the checks that files get.
 
 use hollowcast::schema::Type;
-use hollowcast_records::ingest::{Fault, number_bits};
+use hollowcast_records::ingest::Fault;
+use hollowcast_records::internal::number_bits;
 
 pub(crate) fn bits(value_type: &Type, text: &str) -> Result<u64, String> {
     match (value_type, text) {

@@ -1,5 +1,7 @@
 //! The addon of the package for Node.js. `lib/addon.js` describes its functions.
 //!
+//! This crate is internal, and promises no stable API.
+//!
 //! JavaScript names states, cursors and consumers by numbers, so no mistake of it reaches freed memory. Lookups run on its
 //! thread. All else runs on the threads of the addon, which leave their results in a mailbox.
 

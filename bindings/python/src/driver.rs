@@ -8,8 +8,9 @@ use hollowcast::producer::distributed::{self, Estimate, Plan, Progression, Recei
 use hollowcast::producer::{CycleOptions, CycleOutcome};
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Dataset, Error, ErrorKind};
-use hollowcast_records::describe::notes::{of_equal_rows, of_published_parts};
-use hollowcast_records::publication::{self, Content, Declared};
+use hollowcast_records::internal::Declared;
+use hollowcast_records::internal::describe::notes::{of_equal_rows, of_published_parts};
+use hollowcast_records::publication::{self, Content};
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 

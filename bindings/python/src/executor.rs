@@ -9,7 +9,8 @@ use std::sync::{Mutex, PoisonError};
 
 use hollowcast::producer::distributed::{self, Plan, Router, TaskOptions};
 use hollowcast::schema::TypeIndex;
-use hollowcast_records::ingest::{BatchEncoder, EncodeOptions};
+use hollowcast_records::ingest::EncodeOptions;
+use hollowcast_records::internal::BatchEncoder;
 use hollowcast_records::publication::Rules;
 use pyo3::prelude::*;
 use pyo3::types::PyCapsule;

@@ -8,9 +8,9 @@ use hollowcast::log::Target;
 use hollowcast::schema::TypeFilter;
 use hollowcast::tools::Difference;
 use hollowcast::{Error, ErrorKind, Version};
-use hollowcast_records::describe::authors::changes_json;
-use hollowcast_records::describe::differences::Differences;
-use hollowcast_records::describe::holds::DEFAULT_RING;
+use hollowcast_records::internal::describe::authors::changes_json;
+use hollowcast_records::internal::describe::differences::Differences;
+use hollowcast_records::internal::describe::holds::DEFAULT_RING;
 use pyo3::prelude::*;
 use serde_json::{Map, Value, json};
 

@@ -1,4 +1,6 @@
 //! The module `hollowcast._native`. The Python files in `hollowcast/` build the public interface on it.
+//!
+//! This crate is internal, and promises no stable API.
 
 #![deny(unsafe_code)]
 

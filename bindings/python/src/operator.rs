@@ -9,7 +9,7 @@ use hollowcast::producer::CycleOptions;
 use hollowcast::rollout::parse_ring;
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Dataset, Error, ErrorKind, Operator, Producer, Schema};
-use hollowcast_records::describe::notes::{
+use hollowcast_records::internal::describe::notes::{
     of_holds, of_other_pins, of_pinned_fields, of_pinned_parts, of_rollout,
 };
 use hollowcast_records::publication::Rollback;

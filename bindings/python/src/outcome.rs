@@ -4,7 +4,7 @@ use hollowcast::format::sections::changes::ChangeCounts;
 use hollowcast::producer::{CycleOutcome, DryRun};
 use hollowcast::tools::Difference;
 use hollowcast::{Error, ErrorKind, Result};
-use hollowcast_records::describe::differences::summary_text;
+use hollowcast_records::internal::describe::differences::summary_text;
 use pyo3::prelude::*;
 
 /// The newest version, and what is new in it.

@@ -11,11 +11,11 @@ use hollowcast::producer::{CycleOptions, ProducerBuilder, Remembered, TakeoverPo
 use hollowcast::rollout::Staging;
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Dataset, Producer, Result, Schema, State};
-use hollowcast_records::describe::notes::{of_holds, of_publication, of_published_parts};
 use hollowcast_records::ingest::TextOptions;
+use hollowcast_records::internal::Declarations;
+use hollowcast_records::internal::describe::notes::{of_holds, of_publication, of_published_parts};
 use hollowcast_records::publication::{
-    Checks, ColumnType, Content, Declarations, Input, InputOptions, OptionsError, Publisher, Receipt, Rules,
-    Typed,
+    Checks, ColumnType, Content, Input, InputOptions, OptionsError, Publisher, Receipt, Rules, Typed,
 };
 use pyo3::prelude::*;
 

@@ -18,7 +18,6 @@ const VARIABLE: &str = "HOLLOWCAST_COMMIT";
 /// Expands to the text of `--version`: `1.2.3 (abc12345)`, or only the number if the commit is unknown.
 ///
 /// The commit is the value of `HOLLOWCAST_COMMIT`, or else that of the checkout.
-#[doc(hidden)]
 #[proc_macro]
 pub fn version(_: TokenStream) -> TokenStream {
     let of_cargo = |name| env::var(name).expect("Cargo sets this variable");

@@ -1,4 +1,6 @@
 //! What `hollowcast bench` and the benchmarks measure with: generated records, a dataset of them, and the limits of the machine.
+//!
+//! This crate is internal, and promises no stable API.
 
 #![allow(missing_docs)]
 

@@ -8,9 +8,8 @@ use hollowcast::schema::Schema;
 use hollowcast::state::Row;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Dataset, rules};
-use hollowcast_records::filter::{
-    Condition, FilterError, Query, Selection, containing_warning, is_connective, warning,
-};
+use hollowcast_records::filter::{Condition, FilterError, Query, Selection};
+use hollowcast_records::internal::{containing_warning, is_connective, warning};
 use hollowcast_records::publication::NoOverlap;
 use hollowcast_records::record_json;
 use rayon::prelude::*;

@@ -11,8 +11,9 @@ use hollowcast::loader::Chain;
 use hollowcast::producer::{CycleOptions, Scope, Writer};
 use hollowcast::rules::{self, Revision, Rule};
 use hollowcast::{Dataset, Error, ErrorKind, Producer, Schema};
-use hollowcast_records::publication::stored::LimitReview;
-use hollowcast_records::publication::{Checks, Require, Rules, is_fed_unchecked, stored};
+use hollowcast_records::internal::stored::LimitReview;
+use hollowcast_records::internal::{is_fed_unchecked, stored};
+use hollowcast_records::publication::{Checks, Require, Rules};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl};

@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::fleet::{Demand, Fleet, some_names};
 use hollowcast::loader::VersionName;
-use hollowcast_records::describe::fields::{FieldUse, VersionFields};
+use hollowcast_records::internal::describe::fields::{FieldUse, VersionFields};
 use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};

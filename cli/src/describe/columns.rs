@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use hollowcast::schema::{FieldKind, Logical, Schema, Type};
+use hollowcast_records::internal::shell::quoted;
 use hollowcast_records::publication::ColumnType;
-use hollowcast_records::shell::quoted;
 
 /// Fields that are nested deeper are left out, because structs that contain each other have very many paths.
 const DEPTH: usize = 4;

@@ -8,7 +8,7 @@ pub(crate) mod signatures;
 pub(crate) mod table;
 
 use hollowcast::log::LogEntry;
-pub(crate) use hollowcast_records::describe::{authors, differences, holds, notes, rollouts};
+pub(crate) use hollowcast_records::internal::describe::{authors, differences, holds, notes, rollouts};
 
 use crate::output::message;
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use hollowcast::producer::{CycleOptions, Memory};
 use hollowcast::{Producer, Schema, Store};
-use hollowcast_records::ingest::FileSearch;
+use hollowcast_records::internal::FileSearch;
 use hollowcast_records::publication::{Input, InputOptions, Publisher, Typed};
 
 use crate::support::nobody::{allow, as_nobody};

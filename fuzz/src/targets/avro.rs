@@ -1,7 +1,7 @@
 //! Avro from Kafka, with its schemas from the registry.
 
 use anyhow::{Error, ensure};
-use hollowcast_kafka::source::decode_avro;
+use hollowcast_kafka::internal::decode_avro;
 use serde_json::value::RawValue;
 
 use super::{Target, labelled};

@@ -1,7 +1,7 @@
 //! Protobuf from Kafka, with the descriptor set that the user supplies.
 
 use anyhow::{Context, Error, Result};
-use hollowcast_kafka::source::decode_protobuf;
+use hollowcast_kafka::internal::decode_protobuf;
 use hollowcast_records::ingest::json_lines::JsonParser;
 
 use super::labelled;

@@ -4,7 +4,8 @@ use std::fs;
 use std::path::{Component, Path};
 
 use anyhow::{Result, bail, ensure};
-use hollowcast_records::ingest::{FileSearch, Source};
+use hollowcast_records::ingest::Source;
+use hollowcast_records::internal::FileSearch;
 use hollowcast_records::publication::{Input, InputOptions, Publisher, Rules, Typed};
 
 use super::files::convert;

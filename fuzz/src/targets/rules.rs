@@ -2,7 +2,7 @@
 
 use anyhow::{Error, Result};
 use hollowcast::rules::{Rule, UnverifiedRevision};
-use hollowcast_records::publication::stored::validator_of;
+use hollowcast_records::internal::stored::validator_of;
 
 /// Reads a revision, and makes validators of its rules.
 pub(super) fn revision(input: &[u8]) -> Result<()> {

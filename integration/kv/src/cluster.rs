@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail, ensure};
+use hollowcast_kv_client::internal::group_name;
 use hollowcast_kv_client::proto::ReplicaStatus;
-use hollowcast_kv_client::{Client, GroupId, NodeId, group_name};
+use hollowcast_kv_client::{Client, GroupId, NodeId};
 use hollowcast_processes::Signal;
 
 use crate::network::Network;

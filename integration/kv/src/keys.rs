@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, ensure};
 use futures::TryStreamExt;
+use hollowcast_kv_client::internal::within;
 use hollowcast_kv_client::proto::GetRequest;
 use hollowcast_kv_client::proto::shard_client::ShardClient;
 use hollowcast_kv_client::{
-    Channel, DEFAULT_NAMESPACE, Entry, Error, GroupId, Level, NodeId, Operation, Selection, within,
+    Channel, DEFAULT_NAMESPACE, Entry, Error, GroupId, Level, NodeId, Operation, Selection,
 };
 
 use crate::{Cluster, eventually};

@@ -1,5 +1,7 @@
 //! The command line and the server of the key-value store of Hollowcast.
 //!
+//! This crate is internal, and promises no stable API.
+//!
 //! The commands are in `cmd`, the planner of `rebalance` is in `balance`, and the configuration and metrics of nodes are in `service`.
 //! Results are printed to standard output and messages to standard error.
 
@@ -36,7 +38,6 @@ pub fn run() -> ExitCode {
 }
 
 /// Does what [`run`] does, with this text for `--version`. Only the binary knows the commit, so that this crate need not be compiled after each one.
-#[doc(hidden)]
 #[must_use]
 pub fn run_as_version(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();

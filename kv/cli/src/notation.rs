@@ -4,7 +4,8 @@ use std::borrow::Cow;
 
 use anyhow::{Context, Result};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use hollowcast_kv_client::{Client, Content, Error, Token, quoted};
+use hollowcast_kv_client::internal::quoted;
+use hollowcast_kv_client::{Client, Content, Error, Token};
 use hollowcast_runtime::output::json_line;
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};

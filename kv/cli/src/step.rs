@@ -4,7 +4,8 @@ use std::fmt;
 use std::time::Instant;
 
 use anyhow::{Result, ensure};
-use hollowcast_kv_client::{Client, GroupId, NodeId, Slot, Topology, group_name, listed};
+use hollowcast_kv_client::internal::{group_name, listed};
+use hollowcast_kv_client::{Client, GroupId, NodeId, Slot, Topology};
 use hollowcast_runtime::output::counted;
 use hollowcast_runtime::progress;
 use serde::Serialize;

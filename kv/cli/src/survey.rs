@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::join_all;
+use hollowcast_kv_client::internal::{group_name, listed, node_of};
 use hollowcast_kv_client::proto::{Group, NodeStatus, ReplicaChange, ReplicaStatus};
-use hollowcast_kv_client::{
-    Client, ErrorKind, GroupId, NodeId, Result, Topology, group_name, listed, node_of,
-};
+use hollowcast_kv_client::{Client, ErrorKind, GroupId, NodeId, Result, Topology};
 use hollowcast_kv_node::status_with_problems;
 use hollowcast_runtime::output::counted;
 

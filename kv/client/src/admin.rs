@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use tonic::{Response, Status};
 
+use crate::internal::{MAX_MESSAGE_BYTES, within};
 use crate::proto::admin_client::AdminClient;
 use crate::proto::{
     ChangeReplicaRequest, CreateShardRequest, DrainRequest, Feed, MoveSlotsRequest, NodeStatus,
@@ -14,8 +15,7 @@ use crate::proto::{
 };
 use crate::routing::ATTEMPT;
 use crate::{
-    Channel, Client, Error, ErrorKind, GroupId, MAX_MESSAGE_BYTES, METADATA, Namespace, NodeId, Result,
-    Route, Slot, Topology, within,
+    Channel, Client, Error, ErrorKind, GroupId, METADATA, Namespace, NodeId, Result, Route, Slot, Topology,
 };
 
 /// The time for a request that moves some megabytes. A dead node is noticed much earlier, by its connection.

@@ -7,14 +7,12 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::internal::MAX_MESSAGE_BYTES;
 use crate::proto::GetRequest;
 use crate::proto::kv_client::KvClient;
 use crate::proto::shard_client::ShardClient;
 use crate::routing::Experience;
-use crate::{
-    Batch, Channel, Channels, Entry, MAX_MESSAGE_BYTES, Operation, Result, Route, Token, Topology, Written,
-    directory,
-};
+use crate::{Batch, Channel, Channels, Entry, Operation, Result, Route, Token, Topology, Written, directory};
 
 /// A client of one cluster. Clones are cheap and share connections and the slot map.
 #[derive(Clone, Debug)]

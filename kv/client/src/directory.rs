@@ -11,12 +11,11 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::channels::CONNECT_TIMEOUT;
+use crate::internal::MAX_MESSAGE_BYTES;
 use crate::proto::directory_client::DirectoryClient;
 use crate::proto::{TopologyReply, TopologyRequest};
 use crate::routing::{ATTEMPT, within};
-use crate::{
-    Channel, Client, Error, ErrorKind, MAX_MESSAGE_BYTES, METADATA, Options, Result, Route, Topology,
-};
+use crate::{Channel, Client, Error, ErrorKind, METADATA, Options, Result, Route, Topology};
 
 /// The longest wait for the other seeds after the first has answered.
 const OTHER_SEEDS: Duration = Duration::from_millis(100);

@@ -48,20 +48,26 @@ pub mod proto {
     tonic::include_proto!("hollowcast.kv.v1");
 }
 
-pub use channels::{Addressee, CONNECTION_WINDOW, Channel, Channels, MAX_MESSAGE_BYTES};
+/// What only the other crates of Hollowcast need. It promises no stable API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::channels::{CONNECTION_WINDOW, MAX_MESSAGE_BYTES};
+    pub use crate::operation::quoted;
+    pub use crate::routing::within;
+    pub use crate::topology::{group_name, listed, node_of};
+}
+
+pub use channels::{Addressee, Channel, Channels};
 pub use client::{Client, Level, Options};
 pub use error::{Error, Result};
 #[cfg(feature = "consumer")]
 pub use fed::{FedNamespace, Origin, WaitFor};
-pub use operation::{MAX_BATCH_BYTES, MAX_BATCH_OPERATIONS, MAX_KEY_BYTES, MAX_VALUE_BYTES, quoted};
+pub use operation::{MAX_BATCH_BYTES, MAX_BATCH_OPERATIONS, MAX_KEY_BYTES, MAX_VALUE_BYTES};
 pub use proto::{
     Batch, Change, Changes, Content, Entry, ErrorKind, Namespace, Operation, Position, Selection, Token,
     Topology, Written,
 };
-pub use routing::{Route, within};
+pub use routing::Route;
 pub use scan::Scan;
 pub use tls::{Identity, Tls, TlsFiles};
-pub use topology::{
-    DEFAULT_NAMESPACE, GroupId, METADATA, NodeId, ReplicaId, SLOTS, Slot, group_name, listed, node_of,
-    slot_of,
-};
+pub use topology::{DEFAULT_NAMESPACE, GroupId, METADATA, NodeId, ReplicaId, SLOTS, Slot, slot_of};

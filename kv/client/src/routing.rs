@@ -9,7 +9,8 @@ use tokio::time::Instant;
 use tonic::{Response, Status};
 
 use crate::backoff::Backoff;
-use crate::{Channel, Client, Error, ErrorKind, GroupId, Result, Topology, group_name, node_of};
+use crate::internal::{group_name, node_of};
+use crate::{Channel, Client, Error, ErrorKind, GroupId, Result, Topology};
 
 /// The time after which a read is sent to another replica.
 pub(crate) const ATTEMPT: Duration = Duration::from_secs(1);

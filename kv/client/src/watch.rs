@@ -9,8 +9,9 @@ use futures::stream::{BoxStream, SelectAll};
 use tokio::sync::watch;
 
 use crate::client::{kv, shard};
+use crate::internal::within;
 use crate::proto::{ShardChanges, ShardWatchRequest, WatchRequest};
-use crate::{Changes, Client, Error, GroupId, METADATA, Position, Result, Route, Selection, within};
+use crate::{Changes, Client, Error, GroupId, METADATA, Position, Result, Route, Selection};
 
 /// A leader sends a message every second.
 const SILENCE: Duration = Duration::from_secs(3);

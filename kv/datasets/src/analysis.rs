@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, HashSet};
 
 use hollowcast::Result;
-use hollowcast_kv_client::{GroupId, Operation, SLOTS, quoted, slot_of};
+use hollowcast_kv_client::internal::quoted;
+use hollowcast_kv_client::{GroupId, Operation, SLOTS, slot_of};
 use parking_lot::Mutex;
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_128;

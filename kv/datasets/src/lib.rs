@@ -1,5 +1,7 @@
 //! Carries records between the key-value store of Hollowcast, files and datasets.
 //!
+//! This crate is internal, and promises no stable API.
+//!
 //! A [`Mapping`] converts between the entries of a namespace and the records of a type. All other parts build on it:
 //!
 //! | from | to | by |

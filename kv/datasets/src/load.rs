@@ -7,9 +7,8 @@ use hollowcast::Result;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::wire::StructReader;
 use hollowcast_kv_client::{Client, Content, Namespace, Operation};
-use hollowcast_records::ingest::{
-    BytesRead, EncodeOptions, Fault, InputError, MissingFields, Order, Source, encode_with_note,
-};
+use hollowcast_records::ingest::{BytesRead, EncodeOptions, Fault, InputError, MissingFields, Order, Source};
+use hollowcast_records::internal::encode_with_note;
 
 use crate::analysis::Tally;
 use crate::bulk::write_all;

@@ -12,7 +12,8 @@ use hollowcast::state::Key;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::wire::{CopyPlans, KeyPlan, RecordBuilder, StructReader};
 use hollowcast::{Result, Schema};
-use hollowcast_kv_client::{Content, FedNamespace, Namespace, Operation, listed, quoted};
+use hollowcast_kv_client::internal::{listed, quoted};
+use hollowcast_kv_client::{Content, FedNamespace, Namespace, Operation};
 use hollowcast_records::ingest::{KeyParser, KeyedEncoder};
 
 use crate::invalid;
@@ -97,7 +98,6 @@ impl Mapping {
     }
 
     /// Returns the JSON of a typed entry with all its fields. The stored value may leave out those of the key.
-    #[doc(hidden)]
     pub fn whole_record(&self, key: &[u8], value: &[u8]) -> Result<Bytes> {
         let mut encoder = self.encoder();
         let record = StructReader::root(encoder.record(key, value)?)?;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use futures::TryStreamExt;
-use hollowcast_kv_client::{Client, GroupId, SLOTS, Selection, Topology, listed};
+use hollowcast_kv_client::internal::listed;
+use hollowcast_kv_client::{Client, GroupId, SLOTS, Selection, Topology};
 use serde::{Deserialize, Serialize};
 
 use crate::{Analysis, conflict, invalid};

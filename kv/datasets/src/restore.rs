@@ -6,7 +6,8 @@ use anyhow::Result;
 use futures::TryStreamExt;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::{Dataset, State};
-use hollowcast_kv_client::{Client, Entry, Origin, Selection, Topology, listed, quoted};
+use hollowcast_kv_client::internal::{listed, quoted};
+use hollowcast_kv_client::{Client, Entry, Origin, Selection, Topology};
 
 use crate::bulk::{Batches, write_all};
 use crate::catalogue::Catalogue;

@@ -9,7 +9,8 @@ use std::sync::Arc;
 use hollowcast::schema::{Compatibility, StructIndex};
 use hollowcast::wire::StructReader;
 use hollowcast::{Result, Schema};
-use hollowcast_kv_client::{Content, MAX_VALUE_BYTES, Namespace, Operation, quoted};
+use hollowcast_kv_client::internal::quoted;
+use hollowcast_kv_client::{Content, MAX_VALUE_BYTES, Namespace, Operation};
 use parking_lot::RwLock;
 
 use crate::{Mapping, invalid};

@@ -1,6 +1,7 @@
 //! The rights of certificates, by their names.
 
-use hollowcast_kv_client::{Error, ErrorKind, Result, listed};
+use hollowcast_kv_client::internal::listed;
+use hollowcast_kv_client::{Error, ErrorKind, Result};
 use serde::Deserialize;
 
 /// Stands for all namespaces, also for future ones.

@@ -1,5 +1,7 @@
 //! A node of the key-value store of Hollowcast.
 //!
+//! This crate is internal, and promises no stable API.
+//!
 //! From the bottom up: `store` keeps Raft logs and state machines in fjall, `raft` connects openraft to them and to the network, a `Replica` is
 //! one member of one group, and a [`Node`] hosts the replicas that the topology gives it. `control` changes the cluster, and `server` answers gRPC.
 
@@ -27,7 +29,6 @@ pub use access::{Access, Grant};
 pub use node::Node;
 pub use server::serve_proxy;
 pub use settings::{Schemas, Settings};
-#[doc(hidden)]
 pub use {
     server::status_with_problems,
     settings::Tuning,

@@ -163,7 +163,6 @@ impl Enclosure {
 }
 
 /// Returns the fields in which an address is searched: the first `network` of a record, or else its first two of the type `ip`.
-#[doc(hidden)]
 #[must_use]
 pub fn address_fields(schema: &Schema, table: &Table) -> Option<String> {
     let record = schema.record_type(schema.find_type(table.name())?);

@@ -25,7 +25,7 @@
 mod candidates;
 mod comparison;
 mod condition;
-mod containing;
+pub(crate) mod containing;
 mod error;
 mod number;
 mod path;
@@ -35,16 +35,13 @@ mod selection;
 mod sort;
 pub(crate) mod spelling;
 pub(crate) mod values;
-mod warning;
+pub(crate) mod warning;
 
 pub use condition::{Condition, Operator, conditions_and_words};
 pub(crate) use containing::Ends;
-#[doc(hidden)]
-pub use containing::address_fields;
+pub(crate) use containing::address_fields;
 pub use error::FilterError;
 pub use query::{Found, Query};
 pub use selection::Selection;
-#[doc(hidden)]
-pub use spelling::is_connective;
-#[doc(hidden)]
-pub use warning::{containing_warning, warning, warnings};
+pub(crate) use spelling::is_connective;
+pub(crate) use warning::{containing_warning, warning, warnings};

@@ -152,13 +152,6 @@ impl<'s> Query<'s> {
         self.and_record(move |row, _| test(row))
     }
 
-    /// As [`Query::and`]. The test also gets the record in the form that the query has read, plain or unpacked.
-    #[doc(hidden)]
-    pub fn and_record(mut self, test: impl Fn(Row<'s>, StructReader<'_>) -> bool + Send + Sync + 's) -> Self {
-        self.tests.push(Box::new(test));
-        self
-    }
-
     /// Keeps only the first `limit` matches, and counts the others. The memory of a query grows with its limit.
     pub fn limit(self, limit: usize) -> Self {
         Self { limit, ..self }
@@ -184,18 +177,6 @@ impl<'s> Query<'s> {
             self.finish(self.search_all(parts.collect())?, None)
         };
         Ok(Found { index, interval_index, matches: matches.unwrap_or(found.matches), ..found })
-    }
-
-    /// As [`Query::find`], but on the calling thread and without any pool. Returns `None` unless the key or an
-    /// index leaves at most `most_candidates` records.
-    #[doc(hidden)]
-    pub fn find_among_few(&self, most_candidates: usize) -> Result<Option<Found<'s>>> {
-        let Some(Candidates { rows, index, interval_index, matches }) = self.candidates(most_candidates)
-        else {
-            return Ok(None);
-        };
-        let found = self.search_few(&rows)?;
-        Ok(Some(Found { index, interval_index, matches: matches.unwrap_or(found.matches), ..found }))
     }
 
     fn candidates(&self, most_candidates: usize) -> Option<Candidates<'s>> {
@@ -350,6 +331,27 @@ impl<'s> Query<'s> {
         kept.par_sort_unstable_by(|left, right| self.sort.compare(self.table, left, right));
         let rows = kept.into_iter().take(self.limit).map(|kept| kept.row).collect();
         Found { rows, matches: count, searched, index: None, interval_index: None, next_part }
+    }
+}
+
+/// What only the other crates of Hollowcast need.
+#[doc(hidden)]
+impl<'s> Query<'s> {
+    /// As [`Query::and`]. The test also gets the record in the form that the query has read, plain or unpacked.
+    pub fn and_record(mut self, test: impl Fn(Row<'s>, StructReader<'_>) -> bool + Send + Sync + 's) -> Self {
+        self.tests.push(Box::new(test));
+        self
+    }
+
+    /// As [`Query::find`], but on the calling thread and without any pool. Returns `None` unless the key or an
+    /// index leaves at most `most_candidates` records.
+    pub fn find_among_few(&self, most_candidates: usize) -> Result<Option<Found<'s>>> {
+        let Some(Candidates { rows, index, interval_index, matches }) = self.candidates(most_candidates)
+        else {
+            return Ok(None);
+        };
+        let found = self.search_few(&rows)?;
+        Ok(Some(Found { index, interval_index, matches: matches.unwrap_or(found.matches), ..found }))
     }
 }
 

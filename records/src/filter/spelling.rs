@@ -163,7 +163,6 @@ pub(super) fn line_warning(line: &str) -> Option<String> {
 }
 
 /// Tells whether a word joins conditions in other languages.
-#[doc(hidden)]
 #[must_use]
 pub fn is_connective(word: &str) -> bool {
     CONNECTIVES.iter().any(|known| known.eq_ignore_ascii_case(word))

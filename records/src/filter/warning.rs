@@ -12,7 +12,6 @@ use super::spelling::{Context, Misspelling, line_warning};
 use super::{Condition, Operator};
 
 /// Returns a warning if a filter seems to join several conditions, or orders times, numbers or addresses in a field of plain text.
-#[doc(hidden)]
 #[must_use]
 pub fn warning(state: &State, record_type: TypeIndex, filter: &str) -> Option<String> {
     misspelling(state, record_type, filter, Context::Filter)
@@ -41,7 +40,6 @@ fn order_warning(state: &State, record_type: TypeIndex, filter: &str) -> Option<
 }
 
 /// Returns a warning if a question of `containing` may not mean what it seems to.
-#[doc(hidden)]
 #[must_use]
 pub fn containing_warning(state: &State, record_type: TypeIndex, text: &str) -> Option<String> {
     if let Some(warning) = misspelling(state, record_type, text, Context::Filter) {
@@ -56,7 +54,6 @@ pub fn containing_warning(state: &State, record_type: TypeIndex, text: &str) -> 
 }
 
 /// Returns the [`warning`] of each filter in a line of filters and words.
-#[doc(hidden)]
 #[must_use]
 pub fn warnings(state: &State, record_type: TypeIndex, line: &str) -> Vec<String> {
     let of_term = |term| {

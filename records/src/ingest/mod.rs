@@ -19,11 +19,11 @@ mod chunks;
 #[cfg(feature = "columnar")]
 pub mod columnar;
 mod date_pattern;
-mod encode;
+pub(crate) mod encode;
 mod encoding;
 mod error;
 mod fills;
-mod folders;
+pub(crate) mod folders;
 mod format;
 mod headings;
 pub mod json_lines;
@@ -32,7 +32,7 @@ mod json_objects;
 mod json_records;
 mod keys;
 mod long_numbers;
-mod observe;
+pub(crate) mod observe;
 mod omitted;
 #[cfg(feature = "parquet")]
 mod parquet;
@@ -47,8 +47,7 @@ pub(crate) use self::parquet::with_leaves;
 pub(crate) use chunk_cache::ChunkCache;
 pub(crate) use date_pattern::DatePattern;
 #[cfg(feature = "columnar")]
-#[doc(hidden)]
-pub use encode::BatchEncoder;
+pub(crate) use encode::BatchEncoder;
 pub(crate) use encode::{
     Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver, deliver_distinct,
 };
@@ -56,8 +55,7 @@ pub use encode::{Duplicates, EncodeOptions, KeyedEncoder, Order, encode, encode_
 pub use encoding::Encoding;
 pub use error::{Fault, InputError, MissingFields};
 pub(crate) use fills::Fill;
-#[doc(hidden)]
-pub use folders::{FileSearch, Listing};
+pub(crate) use folders::{FileSearch, Listing};
 pub use format::Format;
 pub(crate) use headings::{IDENTIFIERS, has_word};
 pub(crate) use json_nulls::null_words;
@@ -75,8 +73,9 @@ pub use table::{Delimiter, TextOptions};
 pub(crate) use table::{
     Expected, Layout, Remarks, first_rows, has_two_readings, is_null_word, plain_duration,
 };
-#[doc(hidden)]
-pub use {encode::ObjectEncoder, encode::encode_with_note, encode::number_bits, observe::ObjectObserver};
+pub(crate) use {
+    encode::ObjectEncoder, encode::encode_with_note, encode::number_bits, observe::ObjectObserver,
+};
 
 /// Receives the number of bytes that were read from a file since the last call. Compressed files count in their compressed size.
 pub type BytesRead<'a> = dyn Fn(u64) + Sync + 'a;

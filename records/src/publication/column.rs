@@ -52,20 +52,6 @@ impl ColumnType {
         &self.column
     }
 
-    /// Returns the column with its type and label, if they apply to the record type `type_name`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn within(&self, type_name: &str) -> Option<(&str, &DeclaredType, Option<&ColumnLabel>)> {
-        self.is_for(type_name).then_some((&self.column, &self.value_type, self.label.as_ref()))
-    }
-
-    /// Whether the type states the spelling of a date or time.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn has_pattern(&self) -> bool {
-        self.pattern.is_some()
-    }
-
     /// Whether the type `type_name` has a field for the column.
     pub(super) fn has_field(&self, type_name: &str, schema: Option<&Schema>) -> bool {
         let Some(schema) = schema else { return false };
@@ -91,6 +77,22 @@ impl ColumnType {
 
     pub(super) fn is_for(&self, type_name: &str) -> bool {
         self.type_name.as_ref().is_none_or(|only| only == type_name)
+    }
+}
+
+/// What only the other crates of Hollowcast need.
+#[doc(hidden)]
+impl ColumnType {
+    /// Returns the column with its type and label, if they apply to the record type `type_name`.
+    #[must_use]
+    pub fn within(&self, type_name: &str) -> Option<(&str, &DeclaredType, Option<&ColumnLabel>)> {
+        self.is_for(type_name).then_some((&self.column, &self.value_type, self.label.as_ref()))
+    }
+
+    /// Whether the type states the spelling of a date or time.
+    #[must_use]
+    pub fn has_pattern(&self) -> bool {
+        self.pattern.is_some()
     }
 }
 

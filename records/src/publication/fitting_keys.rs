@@ -8,7 +8,7 @@ use hollowcast::schema::infer::ObjectShape;
 use super::column::has_member;
 use super::types::TypeInput;
 use crate::ingest::{Format, Source, first_rows, skipped_members};
-use crate::shell::quoted;
+use crate::internal::shell::quoted;
 
 /// Number of members beside the records among which a column of the key is looked for.
 const EXAMINED_MEMBERS: usize = 256;

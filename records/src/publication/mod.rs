@@ -8,13 +8,13 @@
 
 mod checks;
 mod column;
-mod declarations;
-mod declared;
+pub(crate) mod declarations;
+pub(crate) mod declared;
 mod deletes;
 mod draft;
 mod edit;
 mod error;
-mod fed;
+pub(crate) mod fed;
 mod fills;
 mod fitting_keys;
 mod key_advice;
@@ -23,10 +23,9 @@ mod labels;
 mod losses;
 mod members;
 mod omissions;
-mod origin;
+pub(crate) mod origin;
 mod partitions;
-#[doc(hidden)]
-pub mod proposal;
+pub(crate) mod proposal;
 mod publisher;
 mod reading_advice;
 mod records;
@@ -39,8 +38,7 @@ mod rollback;
 mod row_count;
 mod rules;
 mod schema;
-#[doc(hidden)]
-pub mod stored;
+pub(crate) mod stored;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -66,18 +64,14 @@ use types::TypeInput;
 
 pub use checks::{Checks, CountLimit, OfType};
 pub use column::ColumnType;
-#[doc(hidden)]
-pub use declarations::Declarations;
-#[doc(hidden)]
-pub use declared::Declared;
+pub(crate) use declarations::Declarations;
+pub(crate) use declared::Declared;
 pub use draft::{Draft, Receipt};
 pub use edit::Edit;
 pub use error::OptionsError;
-#[doc(hidden)]
-pub use fed::is_fed_unchecked;
+pub(crate) use fed::is_fed_unchecked;
 pub use fed::{fed_by, mark_fed, refuse_fed};
-#[doc(hidden)]
-pub use origin::Origin;
+pub(crate) use origin::Origin;
 pub use publisher::Publisher;
 pub use records::Records;
 pub use references::Reference;

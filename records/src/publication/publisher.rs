@@ -103,13 +103,6 @@ impl Publisher {
         Self { references, ..self }
     }
 
-    /// Takes types and fields from `declarations`. The files of keys to remove are then JSON lines. Default: none.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn declarations(self, declarations: Option<Declarations>) -> Self {
-        Self { declarations, ..self }
-    }
-
     /// Sets what happens if another producer is live. Default: an error. [`TakeoverPolicy::TakeOver`] also takes the dataset from a feed.
     #[must_use]
     pub fn takeover(self, takeover: TakeoverPolicy) -> Self {
@@ -129,20 +122,6 @@ impl Publisher {
         let listener = Arc::clone(&notice);
         let warn = Notice(Arc::new(move |text| listener(&format!("warning: {text}"))));
         Self { notice, warn: Some(warn), ..self }
-    }
-
-    /// Passes the notices about files to `note` instead, before they are worded, so that it can tell their data from secrets.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn notes(self, note: impl Fn(Message) + Send + Sync + 'static) -> Self {
-        Self { note: Some(Arc::new(note)), ..self }
-    }
-
-    /// Logs the warnings as such, instead of passing them on as notices.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn log_warnings(self) -> Self {
-        Self { warn: None, ..self }
     }
 
     /// Passes the same messages as [`Publisher::notices`] to `warn`, except for the description of an inferred schema, which is no cause for concern.
@@ -174,19 +153,6 @@ impl Publisher {
     ) -> Result<Draft> {
         self.draft_next(producer, |newest, remembered| self.prepare_next(open(newest)?, newest, remembered))
             .await
-    }
-
-    /// Runs [`Publisher::draft_records`] for records that depend on what the dataset remembers.
-    #[doc(hidden)]
-    pub async fn draft_next(
-        &self,
-        producer: ProducerBuilder,
-        records: impl FnOnce(Option<&State>, &Remembered) -> Result<Records>,
-    ) -> Result<Draft> {
-        let mut standby = self.stand_by(producer)?;
-        let newest = self.newest(&mut standby).await?;
-        let records = self.after(&mut standby, newest.as_deref(), records).await?;
-        self.complete_draft(standby, newest.as_deref(), records).await
     }
 
     /// Prepares the `records` of the version after `newest`. A refusal names the readers of the fields that it is about.
@@ -256,21 +222,6 @@ impl Publisher {
         Driver::start_with(self.stand_by(producer)?, unless_fed).await
     }
 
-    /// Runs [`Publisher::drive`] for frames that have only types, and returns their `records` too.
-    #[doc(hidden)]
-    pub async fn drive_next(
-        &self,
-        producer: ProducerBuilder,
-        records: impl FnOnce(Option<&State>, &Remembered) -> Result<Records>,
-    ) -> Result<(Driver, Records)> {
-        let mut standby = self.stand_by(producer)?;
-        let newest = Driver::load_outline(&mut standby).await?;
-        newest.iter().try_for_each(|newest| self.refuse_fed(newest))?;
-        let records = self.after(&mut standby, newest.as_deref(), records).await?;
-        records.describe_to(&mut standby)?;
-        Ok((Driver::claim(standby).await?, records))
-    }
-
     /// Creates a producer that has not claimed the dataset yet. It gets the checks, the rules, the takeover policy and the progress of this publisher.
     ///
     /// # Errors
@@ -314,60 +265,6 @@ impl Publisher {
     /// As [`Input::prepare`], and an [`OptionsError`] if a rule or a reference does not fit the schema.
     pub fn prepare(&self, input: Input, newest: Option<&State>) -> Result<Records> {
         self.prepare_next(input, newest, &Remembered::default())
-    }
-
-    /// Runs [`Publisher::prepare`] with the losses and omissions that the dataset remembers.
-    #[doc(hidden)]
-    pub fn prepare_next(
-        &self,
-        input: Input,
-        newest: Option<&State>,
-        remembered: &Remembered,
-    ) -> Result<Records> {
-        let stored = newest.map(|newest| &**newest.schema());
-        let tell = |notice: Message| {
-            if self.tells_schema || !describes_schema(&notice) {
-                self.tell(notice);
-            }
-        };
-        let mut records = match &self.declarations {
-            Some(all) => {
-                input.prepare_declared(all, &self.options, (stored, newest), &*self.progress, &tell)?
-            }
-            None => input.prepare_after(&self.options, (newest, remembered), &*self.progress, &tell)?,
-        };
-        let about_records = match self.note.clone() {
-            Some(note) => Notice(Arc::new(move |text| note(Message::new(text).into_data()))),
-            None => Notice(Arc::clone(&self.notice)),
-        };
-        records.types.iter_mut().for_each(|input| input.notice = about_records.clone());
-        records.schema =
-            self.references.iter().try_fold(records.schema, |schema, reference| reference.add_to(schema))?;
-        self.fit_checks(records.schema())?;
-        self.report_omissions(&records);
-        let with_plain_keys = newest.filter(|_| self.declarations.is_none());
-        for absent in with_plain_keys.iter().flat_map(|newest| records.absent_keys(newest)) {
-            tell(
-                Message::new(format!("warning: {absent}; "))
-                    + Term::DeleteOption
-                    + " expects one plain key on each line",
-            );
-        }
-        Ok(records)
-    }
-
-    /// Runs [`Publisher::prepare`] for the records and the schema of a version of another dataset.
-    #[doc(hidden)]
-    pub fn prepare_origin(
-        &self,
-        origin: &Origin,
-        newest: Option<&State>,
-        remembered: &Remembered,
-    ) -> Result<Records> {
-        let records = Records::of_origin(origin, (newest, remembered), &self.options)?;
-        self.report_omissions(&records);
-        self.fit_checks(records.schema())?;
-        Ok(records)
     }
 
     /// Refuses rules that do not fit `schema`, and warns of checks that have nothing to check.
@@ -425,5 +322,105 @@ impl Publisher {
             }
             Err(error) => Err(error),
         }
+    }
+}
+
+/// What only the other crates of Hollowcast need.
+#[doc(hidden)]
+impl Publisher {
+    /// Takes types and fields from `declarations`. The files of keys to remove are then JSON lines. Default: none.
+    #[must_use]
+    pub fn declarations(self, declarations: Option<Declarations>) -> Self {
+        Self { declarations, ..self }
+    }
+
+    /// Passes the notices about files to `note` instead, before they are worded, so that it can tell their data from secrets.
+    #[must_use]
+    pub fn notes(self, note: impl Fn(Message) + Send + Sync + 'static) -> Self {
+        Self { note: Some(Arc::new(note)), ..self }
+    }
+
+    /// Logs the warnings as such, instead of passing them on as notices.
+    #[must_use]
+    pub fn log_warnings(self) -> Self {
+        Self { warn: None, ..self }
+    }
+
+    /// Runs [`Publisher::draft_records`] for records that depend on what the dataset remembers.
+    pub async fn draft_next(
+        &self,
+        producer: ProducerBuilder,
+        records: impl FnOnce(Option<&State>, &Remembered) -> Result<Records>,
+    ) -> Result<Draft> {
+        let mut standby = self.stand_by(producer)?;
+        let newest = self.newest(&mut standby).await?;
+        let records = self.after(&mut standby, newest.as_deref(), records).await?;
+        self.complete_draft(standby, newest.as_deref(), records).await
+    }
+
+    /// Runs [`Publisher::drive`] for frames that have only types, and returns their `records` too.
+    pub async fn drive_next(
+        &self,
+        producer: ProducerBuilder,
+        records: impl FnOnce(Option<&State>, &Remembered) -> Result<Records>,
+    ) -> Result<(Driver, Records)> {
+        let mut standby = self.stand_by(producer)?;
+        let newest = Driver::load_outline(&mut standby).await?;
+        newest.iter().try_for_each(|newest| self.refuse_fed(newest))?;
+        let records = self.after(&mut standby, newest.as_deref(), records).await?;
+        records.describe_to(&mut standby)?;
+        Ok((Driver::claim(standby).await?, records))
+    }
+
+    /// Runs [`Publisher::prepare`] with the losses and omissions that the dataset remembers.
+    pub fn prepare_next(
+        &self,
+        input: Input,
+        newest: Option<&State>,
+        remembered: &Remembered,
+    ) -> Result<Records> {
+        let stored = newest.map(|newest| &**newest.schema());
+        let tell = |notice: Message| {
+            if self.tells_schema || !describes_schema(&notice) {
+                self.tell(notice);
+            }
+        };
+        let mut records = match &self.declarations {
+            Some(all) => {
+                input.prepare_declared(all, &self.options, (stored, newest), &*self.progress, &tell)?
+            }
+            None => input.prepare_after(&self.options, (newest, remembered), &*self.progress, &tell)?,
+        };
+        let about_records = match self.note.clone() {
+            Some(note) => Notice(Arc::new(move |text| note(Message::new(text).into_data()))),
+            None => Notice(Arc::clone(&self.notice)),
+        };
+        records.types.iter_mut().for_each(|input| input.notice = about_records.clone());
+        records.schema =
+            self.references.iter().try_fold(records.schema, |schema, reference| reference.add_to(schema))?;
+        self.fit_checks(records.schema())?;
+        self.report_omissions(&records);
+        let with_plain_keys = newest.filter(|_| self.declarations.is_none());
+        for absent in with_plain_keys.iter().flat_map(|newest| records.absent_keys(newest)) {
+            tell(
+                Message::new(format!("warning: {absent}; "))
+                    + Term::DeleteOption
+                    + " expects one plain key on each line",
+            );
+        }
+        Ok(records)
+    }
+
+    /// Runs [`Publisher::prepare`] for the records and the schema of a version of another dataset.
+    pub fn prepare_origin(
+        &self,
+        origin: &Origin,
+        newest: Option<&State>,
+        remembered: &Remembered,
+    ) -> Result<Records> {
+        let records = Records::of_origin(origin, (newest, remembered), &self.options)?;
+        self.report_omissions(&records);
+        self.fit_checks(records.schema())?;
+        Ok(records)
     }
 }

@@ -13,7 +13,7 @@ use super::types::TypeInput;
 use super::untyped_columns::null_advice;
 use super::{InputOptions, OptionsError};
 use crate::ingest::{Format, Source, Suggestion};
-use crate::shell::quoted;
+use crate::internal::shell::quoted;
 
 /// Number of files of an archive in which the key is looked for.
 const EXAMINED_FILES: usize = 64;

@@ -10,8 +10,8 @@ use hollowcast::producer::{CycleOptions, CycleOutcome, DryRun, ProducerBuilder, 
 use hollowcast::{Dataset, Error, Operator, Result, Version};
 
 use super::{Receipt, refuse_fed};
-use crate::describe::holds::DEFAULT_RING;
-use crate::shell::quoted;
+use crate::internal::describe::holds::DEFAULT_RING;
+use crate::internal::shell::quoted;
 
 /// Pins the consumers at an older version, publishes its content as a new version, and releases the consumers.
 ///

@@ -8,7 +8,7 @@ use hollowcast::producer::ProducerError;
 use hollowcast::{Error, State};
 
 use super::Records;
-use crate::describe::notes::of_equal_rows;
+use crate::internal::describe::notes::of_equal_rows;
 
 /// Passes a note to the user.
 #[derive(Clone)]

@@ -12,7 +12,6 @@ use hollowcast::rules::Rule;
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
 
 use super::references::{has_references, lost_references};
-#[doc(hidden)]
 pub use super::rules::LimitReview;
 use super::{
     Checks, CountLimit, MaxFieldChange, MaxRemoved, NoOverlap, OfType, OptionsError, Require, Rules, Unique,

@@ -3,7 +3,7 @@
 use hollowcast::advice::{Advice, Message};
 use hollowcast::schema::{Field, FieldKind, Logical, Schema, TypeIndex};
 
-use crate::describe::fields::type_text;
+use crate::internal::describe::fields::type_text;
 
 /// Number of fields in a description.
 const MAX_FIELDS: usize = 12;

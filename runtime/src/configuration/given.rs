@@ -14,7 +14,6 @@ use super::{Configuration, ConfigurationError, datasets};
 ///
 /// A program keeps them if another crate owns some of the tables, so that it need not read the file again.
 // Without `Debug`, because a value may be a secret.
-#[doc(hidden)]
 pub struct GivenSettings {
     defaults: Table,
     /// Later ones prevail.

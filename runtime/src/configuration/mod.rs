@@ -18,7 +18,6 @@ use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer};
 
 pub use error::ConfigurationError;
-#[doc(hidden)]
 pub use given::GivenSettings;
 pub use log::{LogConfiguration, LogFormat};
 pub use secret::Secret;
@@ -33,7 +32,6 @@ pub trait Configuration: DeserializeOwned {
     /// Begins the names of all variables.
     const PREFIX: &'static str = "HOLLOWCAST";
     /// Whether the service has the table `[store]`, and settings for its datasets: `trust`, `signing_key` or `[state]`.
-    #[doc(hidden)]
     const OPENS_DATASETS: bool = false;
 
     /// Reads `file` and the variables of this process.
@@ -66,7 +64,6 @@ pub fn optional<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
 ///
 /// # Errors
 /// Any other value is refused.
-#[doc(hidden)]
 pub fn optional_switch<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]

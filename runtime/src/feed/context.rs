@@ -29,7 +29,6 @@ pub struct SourceContext {
     /// Types of columns, instead of the declared or inferred ones.
     pub columns: Vec<ColumnType>,
     /// The columns that fill fields whose own columns are gone.
-    #[doc(hidden)]
     pub fill: Vec<Fill>,
     /// References, which the feed adds to the schema of the source.
     pub references: Vec<Reference>,
@@ -79,7 +78,6 @@ impl SourceContext {
     }
 
     /// Returns the losses of fields that are refused.
-    #[doc(hidden)]
     #[must_use]
     pub fn guard(&self) -> Guard {
         if self.allow_missing { Guard::Nothing } else { Guard::Everything }

@@ -134,7 +134,6 @@ impl Health {
     }
 
     /// Records the time from which on the source may have changes that the feed has not received; none if there are no such changes.
-    #[doc(hidden)]
     pub fn has_unread(&self, since: Option<Instant>) {
         self.lag.lock().unread_since = since;
     }

@@ -37,7 +37,6 @@ use tokio_util::sync::CancellationToken;
 
 use crate::producing::{Outage, RetentionConfiguration, condition, loadability, renewal, retention};
 pub use context::SourceContext;
-#[doc(hidden)]
 pub use fills::{Fill, TypeFills, fill_advice};
 pub use health::Health;
 pub use pace::DEFAULT_SNAPSHOT_EVERY;

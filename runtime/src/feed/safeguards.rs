@@ -34,13 +34,11 @@ impl Safeguards {
     }
 
     /// Adds the configured references to the schema of the source.
-    #[doc(hidden)]
     pub fn with_references(&self, schema: Schema) -> Result<Schema> {
         self.context.references.iter().try_fold(schema, |schema, reference| reference.add_to(schema))
     }
 
     /// Returns the version that the source `name` has to continue, which is none if it is replaced. Fails if that source has not published it.
-    #[doc(hidden)]
     pub fn continued<'s>(&self, newest: Result<Option<&'s State>>, name: &str) -> Result<Option<&'s State>> {
         let newest = match newest {
             Ok(Some(newest)) if !self.context.replaces(newest) => newest,
@@ -69,7 +67,6 @@ impl Safeguards {
     /// Refuses a copy with `schema` that takes more from `parent` than is allowed. Returns whether its types must be stated anew.
     ///
     /// `unfilled` has the fields that `parent` has lost before.
-    #[doc(hidden)]
     pub fn judge_schema(&self, parent: &State, unfilled: &FieldsByType, schema: &Schema) -> Result<bool> {
         if let Some(warning) = self.checks.idle_warning(schema) {
             tracing::warn!("{}", warning.worded(self.wording));

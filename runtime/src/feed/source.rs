@@ -43,7 +43,6 @@ pub trait ChangeSource: Send + Sync {
     ) -> impl Future<Output = Result<Option<Self::Position>>> + Send;
 
     /// Returns whether snapshots have packed rows, for a feed without safeguards. Default: the dataset decides.
-    #[doc(hidden)]
     fn packed_snapshots(&self) -> Option<bool> {
         None
     }
@@ -77,11 +76,9 @@ pub trait ChangeSource: Send + Sync {
     ) -> impl Future<Output = Result<Description>> + Send;
 
     /// Learns which fields the parent of the next description does not fill, so that a loss is accepted only once.
-    #[doc(hidden)]
     fn set_unfilled_fields(&mut self, _unfilled: FieldsByType) {}
 
     /// Returns the fields in the schema that was described last for which the source has no column. Default: none.
-    #[doc(hidden)]
     fn lacking_fields(&self) -> FieldsByType {
         FieldsByType::default()
     }

@@ -5,6 +5,5 @@ mod operations;
 mod server;
 
 pub use operations::{MonitoringConfiguration, monitor, operations};
-#[doc(hidden)]
 pub use server::{Handshake, Transport};
 pub use server::{Server, Shortcut};

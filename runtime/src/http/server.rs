@@ -76,7 +76,6 @@ impl Server {
     }
 
     /// As [`Server::bind`], for the second port of a service.
-    #[doc(hidden)]
     pub async fn bind_for_monitoring(address: SocketAddr) -> Result<Self, ConfigurationError> {
         Self::bind_as("http.operations_listen", "monitoring", address).await
     }
@@ -108,14 +107,12 @@ impl Server {
     }
 
     /// Begins each connection with `handshake`.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_handshake(self, handshake: Handshake) -> Self {
         Self { handshake: Some(handshake), ..self }
     }
 
     /// Gives each request the address of its client, as [`ConnectInfo`].
-    #[doc(hidden)]
     #[must_use]
     pub fn with_peers(self) -> Self {
         Self { tells_peers: true, ..self }

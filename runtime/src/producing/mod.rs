@@ -1,13 +1,10 @@
 //! What all services that publish have: metrics, readiness, the deletion of old versions, the renewal of signatures, and pauses after errors.
 
-#[doc(hidden)]
 pub mod condition;
-#[doc(hidden)]
 pub mod loadability;
 mod metrics;
 mod outage;
 mod readiness;
-#[doc(hidden)]
 pub mod renewal;
 mod report;
 pub mod retention;
@@ -15,7 +12,6 @@ mod rights;
 
 pub use metrics::ProducerMetrics;
 pub use outage::Outage;
-#[doc(hidden)]
 pub use readiness::Readiness;
 pub use report::{described, kept};
 pub use retention::RetentionConfiguration;

@@ -70,7 +70,6 @@ pub fn begin(
 }
 
 /// Deletes old versions now, unless all are to be kept. A failure is logged.
-#[doc(hidden)]
 pub async fn once(dataset: &Dataset, configuration: &RetentionConfiguration, metrics: &ProducerMetrics) {
     if configuration.every.is_some()
         && let Err(error) = Cleaner::new(dataset, configuration).run(metrics).await

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hollowcast::fleet::Fleet;
 use hollowcast::log::LogEntry;
 use hollowcast::{Dataset, Result};
-use hollowcast_records::describe::fields::VersionFields;
+use hollowcast_records::internal::describe::fields::VersionFields;
 
 use super::Diagnosis;
 

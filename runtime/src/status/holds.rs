@@ -7,9 +7,9 @@ use std::time::{Duration, SystemTime};
 use hollowcast::log::{HoldReason, LogEntry, Lookback};
 use hollowcast::rollout::{Rollout, RolloutState, Status, Verdict};
 use hollowcast::{Dataset, Result};
-use hollowcast_records::describe::holds::{DEFAULT_RING, held_elsewhere, held_text};
-use hollowcast_records::describe::rollouts::{holding_rollout, pin_advice, situation};
-use hollowcast_records::shell::quoted;
+use hollowcast_records::internal::describe::holds::{DEFAULT_RING, held_elsewhere, held_text};
+use hollowcast_records::internal::describe::rollouts::{holding_rollout, pin_advice, situation};
+use hollowcast_records::internal::shell::quoted;
 
 use super::Severity::{Delay, Problem};
 use super::{Diagnosis, time_text};

@@ -3,7 +3,7 @@
 use hollowcast::log::TailObject;
 use hollowcast::mirror::{MirrorRole, MirrorStatus, divergence};
 use hollowcast::{Dataset, Error, ErrorKind, Result};
-use hollowcast_records::shell::quoted;
+use hollowcast_records::internal::shell::quoted;
 use tokio::time::Instant;
 
 use super::Severity::{Delay, Problem};

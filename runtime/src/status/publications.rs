@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hollowcast::log::{FailureCause, LogEntry, PublishFailure, PublishOutcome, Refusal};
 use hollowcast::{Dataset, Result};
-use hollowcast_records::describe::authors::author_text;
+use hollowcast_records::internal::describe::authors::author_text;
 
 use super::Severity::Problem;
 use super::{Diagnosis, age, age_text};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use hollowcast::log::LogEntry;
 use hollowcast::retention::{Backlog, ShortHistory};
 use hollowcast::{Dataset, Result, RetentionPolicy};
-use hollowcast_records::describe::holds::{DEFAULT_RING, held_elsewhere, reason_text};
+use hollowcast_records::internal::describe::holds::{DEFAULT_RING, held_elsewhere, reason_text};
 
 use super::{Diagnosis, time_text};
 

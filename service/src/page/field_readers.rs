@@ -1,6 +1,6 @@
 //! The section of the schema page that tells who reads which field.
 
-use hollowcast_records::describe::fields::FieldUse;
+use hollowcast_records::internal::describe::fields::FieldUse;
 use maud::{Markup, html};
 
 use crate::read::FieldReaders;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hollowcast::log::LogEntry;
-use hollowcast_records::describe::holds::{DEFAULT_RING, author_of, reason_text};
+use hollowcast_records::internal::describe::holds::{DEFAULT_RING, author_of, reason_text};
 use hollowcast_runtime::status::Consumers;
 use maud::{Markup, html};
 use serde_json::value::RawValue;

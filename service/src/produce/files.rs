@@ -5,7 +5,8 @@
 use std::time::Duration;
 
 use hollowcast::Result;
-use hollowcast_records::ingest::{self, Delimiter, FileSearch, Format, Listing};
+use hollowcast_records::ingest::{self, Delimiter, Format};
+use hollowcast_records::internal::{FileSearch, Listing};
 use hollowcast_records::publication::Typed;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};

@@ -39,7 +39,6 @@ pub(crate) use followed::FieldReaders;
 pub use followed::Followed;
 pub(crate) use known::Signers;
 pub(crate) use named::VersionParameter;
-#[doc(hidden)]
 pub use pace::RefreshTable;
 pub(crate) use part::HeldPart;
 pub(crate) use past::KnownRules;

@@ -10,7 +10,6 @@ use crate::configuration::optional;
 
 /// The table `[refresh]`. A time that is not set has the default of the library.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
-#[doc(hidden)]
 #[non_exhaustive]
 pub struct RefreshTable {
     /// The time between two polls of the store.

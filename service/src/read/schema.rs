@@ -12,7 +12,7 @@ use hollowcast::state::Table;
 use hollowcast::tasks;
 use hollowcast::tasks::log_fields::with_version;
 use hollowcast::tools::TypeStats;
-use hollowcast_records::describe::fields::type_text;
+use hollowcast_records::internal::describe::fields::type_text;
 
 use super::answers::{FieldSchema, SchemaAnswer, TypeSchema};
 use super::prepared::Prepared;

@@ -4,9 +4,8 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use hollowcast::state::{Row, Table};
-use hollowcast_records::filter::{
-    Condition, Operator, Query, Selection, address_fields, conditions_and_words,
-};
+use hollowcast_records::filter::{Condition, Operator, Query, Selection, conditions_and_words};
+use hollowcast_records::internal::address_fields;
 use hollowcast_records::{RecordKey, record_json};
 
 use super::answers::RecordPage;

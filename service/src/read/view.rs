@@ -179,13 +179,13 @@ impl View {
 
     /// Tells whether a search for an address finds the records of a type that contain it.
     pub(crate) fn takes_addresses(&self, type_name: &str) -> bool {
-        let fields = |table| hollowcast_records::filter::address_fields(self.version.state.schema(), table);
+        let fields = |table| hollowcast_records::internal::address_fields(self.version.state.schema(), table);
         self.version.state.table(type_name).and_then(fields).is_some()
     }
 
     /// Returns a warning for each filter of a search that may not mean what it seems to.
     pub(crate) fn warnings(&self, type_name: &str, q: &str, containing: Option<&str>) -> Vec<String> {
-        use hollowcast_records::filter::{containing_warning, warnings};
+        use hollowcast_records::internal::{containing_warning, warnings};
         let state = &*self.version.state;
         let Some(index) = state.schema().find_type(type_name) else { return Vec::new() };
         let asked = containing.and_then(|question| containing_warning(state, index, question));

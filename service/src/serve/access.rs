@@ -46,7 +46,6 @@ impl AccessConfiguration {
     ///
     /// # Errors
     /// The first setting that would keep the service from starting. The access log and the port are not tried.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<Option<usize>, ConfigurationError> {
         Hosts::new(&self.hosts)?;
         self.tls.handshake(&Reloader::new(&Metrics::default()))?;

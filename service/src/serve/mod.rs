@@ -25,7 +25,6 @@ pub use access::{AccessConfiguration, TlsConfiguration};
 use gauges::Gauges;
 pub use indexes::IndexesConfiguration;
 pub use part::PartConfiguration;
-#[doc(hidden)]
 pub use settings::{HttpTable, ServeSettings};
 
 use crate::configuration::ConfigurationError;

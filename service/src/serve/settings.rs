@@ -19,7 +19,6 @@ use crate::read::{RefreshTable, Source};
 
 /// All settings of the read service. `serve.toml` explains the keys.
 #[derive(Clone, Debug, Deserialize)]
-#[doc(hidden)]
 #[non_exhaustive]
 pub struct ServeSettings {
     /// URLs of datasets, or of all below a place.
@@ -62,7 +61,6 @@ pub struct ServeSettings {
 
 /// The table `[http]`.
 #[derive(Clone, Debug, Deserialize)]
-#[doc(hidden)]
 #[non_exhaustive]
 pub struct HttpTable {
     /// The address, the single token and the limits.

@@ -11,7 +11,8 @@ use hollowcast::schema::infer::{Inference, LabelChange};
 use hollowcast::unfilled::FieldsByType;
 use hollowcast::{ErrorKind, Schema, State};
 use hollowcast_records::ingest::json_lines::JsonParser;
-use hollowcast_records::ingest::{EncodeOptions, KeyParser, ObjectEncoder};
+use hollowcast_records::ingest::{EncodeOptions, KeyParser};
+use hollowcast_records::internal::ObjectEncoder;
 use hollowcast_runtime::feed::CopyAgain;
 use rayon::prelude::*;
 

@@ -8,7 +8,7 @@ use hollowcast::schema::Schema;
 use hollowcast::schema::infer::{
     Inference, InferenceError, InferenceOptions, ObjectShape, Observed, Place, Rejection, infer_from_messages,
 };
-use hollowcast_records::ingest::ObjectObserver;
+use hollowcast_records::internal::ObjectObserver;
 
 use super::journal::Span;
 use super::kind::Kind;

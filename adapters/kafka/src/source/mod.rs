@@ -52,9 +52,7 @@ use rdkafka::Offset;
 use tokio::task::block_in_place;
 
 pub use configuration::KafkaConfiguration;
-#[doc(hidden)]
 pub use decoder::decode_avro;
-#[doc(hidden)]
 pub use protobuf::decode_protobuf;
 use setup::Setup;
 use topics::TopicSource;

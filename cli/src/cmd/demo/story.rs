@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 use anyhow::{Result, bail, ensure};
-use hollowcast_records::shell::quoted;
+use hollowcast_records::internal::shell::quoted;
 use rustix::process::Signal;
 use tokio::process::Command;
 

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use hollowcast::schema::{Schema, Type};
 use hollowcast::unfilled::fields_of;
-use hollowcast_records::describe::fields::VersionFields;
+use hollowcast_records::internal::describe::fields::VersionFields;
 
 use super::model::{Member, Model, Shape};
 use super::names::word;

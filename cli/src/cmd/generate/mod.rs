@@ -16,7 +16,7 @@ use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
 use hollowcast::loader::VersionName;
 use hollowcast::schema::Schema;
-use hollowcast_records::describe::fields::VersionFields;
+use hollowcast_records::internal::describe::fields::VersionFields;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit::{self, Usage};

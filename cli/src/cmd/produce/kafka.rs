@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use hollowcast::cache::StateDirectory;
-use hollowcast_kafka::source::{KafkaConfiguration, KafkaSource};
+use hollowcast_kafka::internal::{KafkaConfiguration, KafkaSource};
 use hollowcast_runtime::feed::SourceContext;
 use serde::Deserialize;
 

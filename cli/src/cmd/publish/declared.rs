@@ -8,7 +8,8 @@ use hollowcast::fleet::Demand;
 use hollowcast::loader::Chain;
 use hollowcast::unfilled::{FieldsByType, filled_fields};
 use hollowcast::{ErrorKind, State, Version};
-use hollowcast_records::publication::{Declarations, Draft};
+use hollowcast_records::internal::Declarations;
+use hollowcast_records::publication::Draft;
 
 use super::Publish;
 use crate::arguments::Common;

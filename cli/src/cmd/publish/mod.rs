@@ -15,7 +15,8 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use hollowcast::Schema;
 use hollowcast::producer::CycleOptions;
-use hollowcast_records::ingest::{Delimiter, FileSearch, Format, Source, TextOptions};
+use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
+use hollowcast_records::internal::FileSearch;
 use hollowcast_records::publication::{
     ColumnType, Content, Draft, Input, InputOptions, Reference, Typed, TypedKey, TypedPath,
 };

@@ -14,7 +14,8 @@ use hollowcast::producer::{CycleOptions, Remembered};
 use hollowcast::unfilled::{FieldsByType, fields_of};
 use hollowcast::{Dataset, Error, ErrorKind, State};
 use hollowcast_records::ingest::TextOptions;
-use hollowcast_records::publication::{Content, InputOptions, Origin};
+use hollowcast_records::internal::Origin;
+use hollowcast_records::publication::{Content, InputOptions};
 
 use super::Publish;
 use super::version::Finished;

@@ -5,9 +5,9 @@ use std::env;
 use hollowcast::advice::{Message, escaped};
 use hollowcast::log::last_entries;
 use hollowcast::{Error, ErrorKind, Version};
-use hollowcast_records::ingest::FileSearch;
-use hollowcast_records::publication::proposal::{Attempt, FlagAndValue, Proposal};
-use hollowcast_records::shell::{for_shell, quoted};
+use hollowcast_records::internal::FileSearch;
+use hollowcast_records::internal::proposal::{Attempt, FlagAndValue, Proposal};
+use hollowcast_records::internal::shell::{for_shell, quoted};
 
 use super::Publish;
 use crate::arguments::Common;

@@ -7,7 +7,7 @@ use hollowcast::advice::escaped;
 use hollowcast::log::LogEntry;
 use hollowcast::producer::{CycleOutcome, DryRun, ProducerError};
 use hollowcast::tools::Difference;
-use hollowcast_records::shell::for_shell;
+use hollowcast_records::internal::shell::for_shell;
 use serde_json::json;
 
 use crate::cmd::diff::summary_json;

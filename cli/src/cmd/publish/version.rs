@@ -9,8 +9,8 @@ use hollowcast::log::LogEntry;
 use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, DryRun, Producer, ProducerBuilder};
 use hollowcast::retention::Backlog;
 use hollowcast::{Dataset, Schema};
+use hollowcast_records::internal::shell::for_shell;
 use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt, Rules};
-use hollowcast_records::shell::for_shell;
 use hollowcast_runtime::status::backlog_text;
 use tokio::time::timeout;
 

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use hollowcast_kv_client::{Content, GroupId, Topology, quoted};
+use hollowcast_kv_client::internal::quoted;
+use hollowcast_kv_client::{Content, GroupId, Topology};
 use hollowcast_kv_datasets::{Analysis, Plan, Share};
 use hollowcast_runtime::output::{bytes, counted, json_line, print_table};
 use serde_json::json;

@@ -4,7 +4,8 @@ use std::ffi::OsString;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast_kv_client::{Content, Level, Token, quoted};
+use hollowcast_kv_client::internal::quoted;
+use hollowcast_kv_client::{Content, Level, Token};
 use hollowcast_runtime::output::print;
 
 use super::input::KeyOptions;

@@ -6,7 +6,8 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast_kv_client::{NodeId, listed};
+use hollowcast_kv_client::NodeId;
+use hollowcast_kv_client::internal::listed;
 use hollowcast_kv_node::{Node, Settings};
 use hollowcast_runtime::configuration::Configuration;
 use hollowcast_runtime::metrics::Metrics;

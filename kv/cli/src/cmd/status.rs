@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast_kv_client::internal::{group_name, listed};
 use hollowcast_kv_client::proto::{Group, Node};
-use hollowcast_kv_client::{
-    Error, ErrorKind, GroupId, METADATA, Namespace, NodeId, Topology, group_name, listed,
-};
+use hollowcast_kv_client::{Error, ErrorKind, GroupId, METADATA, Namespace, NodeId, Topology};
 use hollowcast_runtime::output::{bytes, print, print_json, print_table};
 use serde::Serialize;
 

@@ -7,7 +7,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast_kv_client::{Channels, Namespace, NodeId, Operation, listed};
+use hollowcast_kv_client::internal::listed;
+use hollowcast_kv_client::{Channels, Namespace, NodeId, Operation};
 use hollowcast_kv_datasets::NamespaceRules;
 use hollowcast_kv_node::{Access, Schemas, Settings, Tuning};
 use hollowcast_runtime::configuration::{Configuration, ConfigurationError, LogConfiguration, optional};

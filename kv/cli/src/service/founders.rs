@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::num::NonZeroU16;
 
-use hollowcast_kv_client::{GroupId, NodeId, listed};
+use hollowcast_kv_client::internal::listed;
+use hollowcast_kv_client::{GroupId, NodeId};
 use hollowcast_runtime::configuration::ConfigurationError;
 use serde::Deserialize;
 

@@ -1,7 +1,8 @@
 //! Keeps the leadership of a group away from replicas that are stuck, damaged or short of disk.
 
 use futures::future::join_all;
-use hollowcast_kv_client::{GroupId, NodeId, ReplicaId, Result, group_name, node_of};
+use hollowcast_kv_client::internal::{group_name, node_of};
+use hollowcast_kv_client::{GroupId, NodeId, ReplicaId, Result};
 
 use super::{conflict, require_space};
 use crate::node::Host;

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use hollowcast_kv_client::internal::{group_name, listed};
 use hollowcast_kv_client::proto::{ChangeReplicaRequest, Group, ReplicaChange};
-use hollowcast_kv_client::{Error, NodeId, ReplicaId, Result, Topology, group_name, listed};
+use hollowcast_kv_client::{Error, NodeId, ReplicaId, Result, Topology};
 
 use super::{Survey, conflict};
 use crate::node::Host;

@@ -6,8 +6,9 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use hollowcast_kv_client::internal::{group_name, listed, node_of};
 use hollowcast_kv_client::proto::{Group, ReplicaChange};
-use hollowcast_kv_client::{Error, METADATA, ReplicaId, Result, group_name, listed, node_of};
+use hollowcast_kv_client::{Error, METADATA, ReplicaId, Result};
 use openraft::{ChangeMembers, EmptyNode, Precondition};
 
 use super::{pause_after, require_space};

@@ -13,11 +13,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::future::join_all;
+use hollowcast_kv_client::internal::{group_name, listed, node_of};
 use hollowcast_kv_client::proto::NodeStatus;
-use hollowcast_kv_client::{
-    Error, ErrorKind, GroupId, METADATA, NodeId, Result, Route, Topology, Written, group_name, listed,
-    node_of,
-};
+use hollowcast_kv_client::{Error, ErrorKind, GroupId, METADATA, NodeId, Result, Route, Topology, Written};
 
 use crate::node::Host;
 use crate::proto::command::Action;

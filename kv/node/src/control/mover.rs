@@ -11,13 +11,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use hollowcast_kv_client::internal::{MAX_MESSAGE_BYTES, group_name, within};
 use hollowcast_kv_client::proto::shard_client::ShardClient;
 use hollowcast_kv_client::proto::{
     MoveSlotsRequest, ShardChanges, ShardScanRequest, ShardWatchRequest, SlotMove,
 };
 use hollowcast_kv_client::{
-    Change, Channel, Entry, Error, ErrorKind, GroupId, MAX_MESSAGE_BYTES, METADATA, Result, Route, SLOTS,
-    Selection, Token, Topology, group_name, slot_of, within,
+    Change, Channel, Entry, Error, ErrorKind, GroupId, METADATA, Result, Route, SLOTS, Selection, Token,
+    Topology, slot_of,
 };
 use prost::Message;
 use tonic::Streaming;

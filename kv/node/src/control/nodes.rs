@@ -1,7 +1,8 @@
 //! Lets nodes join, and empties those that leave or have lost their disk.
 
+use hollowcast_kv_client::internal::group_name;
 use hollowcast_kv_client::proto::{ChangeReplicaRequest, Node};
-use hollowcast_kv_client::{Error, GroupId, METADATA, NodeId, Result, Topology, group_name};
+use hollowcast_kv_client::{Error, GroupId, METADATA, NodeId, Result, Topology};
 
 use super::groups::begin_change;
 use super::{Survey, conflict};

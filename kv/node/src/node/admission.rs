@@ -8,10 +8,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{bail, ensure};
 use futures::future::join_all;
+use hollowcast_kv_client::internal::{listed, within};
 use hollowcast_kv_client::proto;
 use hollowcast_kv_client::{
     Channels, Client, DEFAULT_NAMESPACE, Error, METADATA, Namespace, NodeId, Options, Result, Route, SLOTS,
-    Topology, listed, within,
+    Topology,
 };
 
 use super::Host;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::Context;
-use hollowcast_kv_client::{GroupId, ReplicaId, Topology, group_name};
+use hollowcast_kv_client::internal::group_name;
+use hollowcast_kv_client::{GroupId, ReplicaId, Topology};
 use tokio::sync::watch;
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast_kv_client::group_name;
+use hollowcast_kv_client::internal::group_name;
 
 use super::Host;
 use super::reclaimer::reclaim_space;

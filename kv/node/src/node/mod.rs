@@ -13,10 +13,9 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use futures::future::join_all;
+use hollowcast_kv_client::internal::group_name;
 use hollowcast_kv_client::proto::NodeStatus;
-use hollowcast_kv_client::{
-    Client, Error, ErrorKind, GroupId, NodeId, Options, Result, SLOTS, Topology, group_name,
-};
+use hollowcast_kv_client::{Client, Error, ErrorKind, GroupId, NodeId, Options, Result, SLOTS, Topology};
 use parking_lot::RwLock;
 use tokio::sync::{Mutex, SetOnce};
 use tokio_util::sync::CancellationToken;
@@ -72,14 +71,12 @@ impl Node {
     }
 
     /// The health of each replica.
-    #[doc(hidden)]
     #[must_use]
     pub fn replica_health(&self) -> BTreeMap<GroupId, ReplicaHealth> {
         self.0.replica_health()
     }
 
     /// The figures of the storage, which are about a second old.
-    #[doc(hidden)]
     #[must_use]
     pub fn statistics(&self) -> Statistics {
         *self.0.statistics.read()

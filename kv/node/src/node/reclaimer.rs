@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use hollowcast_kv_client::{GroupId, ReplicaId, group_name};
+use hollowcast_kv_client::internal::group_name;
+use hollowcast_kv_client::{GroupId, ReplicaId};
 
 use super::Host;
 use crate::replica::Replica;

@@ -8,7 +8,8 @@ use async_stream::stream;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, Stream, StreamExt};
-use hollowcast_kv_client::{Channel, Client, Error, MAX_MESSAGE_BYTES, ReplicaId, node_of, within};
+use hollowcast_kv_client::internal::{MAX_MESSAGE_BYTES, node_of, within};
+use hollowcast_kv_client::{Channel, Client, Error, ReplicaId};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, stream_append_sequential};
 use openraft::raft::{

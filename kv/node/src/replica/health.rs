@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use hollowcast_kv_client::{Error, Result, group_name};
+use hollowcast_kv_client::internal::group_name;
+use hollowcast_kv_client::{Error, Result};
 use tokio::time::Instant;
 
 use super::Replica;

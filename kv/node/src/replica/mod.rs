@@ -7,8 +7,9 @@ mod upkeep;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use hollowcast_kv_client::internal::node_of;
 use hollowcast_kv_client::proto::ReplicaStatus;
-use hollowcast_kv_client::{Error, ErrorKind, GroupId, ReplicaId, Result, Written, node_of};
+use hollowcast_kv_client::{Error, ErrorKind, GroupId, ReplicaId, Result, Written};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{RaftMetrics, ReadPolicy};
 use parking_lot::Mutex;

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use hollowcast_kv_client::{ReplicaId, group_name, node_of};
+use hollowcast_kv_client::ReplicaId;
+use hollowcast_kv_client::internal::{group_name, node_of};
 use openraft::errors::Fatal;
 use tokio::time::Instant;
 

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use hollowcast_kv_client::internal::{group_name, listed, node_of};
 use hollowcast_kv_client::proto::admin_server::Admin;
 use hollowcast_kv_client::proto::{
     ChangeReplicaRequest, CreateShardRequest, DrainRequest, Feed, MoveSlotsRequest, NodeStatus,
     StatusRequest, TransferLeaderRequest,
 };
-use hollowcast_kv_client::{Error, Namespace, Result, Topology, group_name, listed, node_of};
+use hollowcast_kv_client::{Error, Namespace, Result, Topology};
 use tonic::{Request, Response, Status};
 
 use super::rights::{Guarded, caller, permitted};

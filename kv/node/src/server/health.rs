@@ -5,8 +5,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use hollowcast_kv_client::internal::within;
 use hollowcast_kv_client::proto::NodeStatus;
-use hollowcast_kv_client::{Client, Error, GroupId, NodeId, Result, within};
+use hollowcast_kv_client::{Client, Error, GroupId, NodeId, Result};
 use tonic::{Request, Response};
 
 use super::{Reply, Services};

@@ -7,7 +7,7 @@ use anyhow::{Context, anyhow};
 use async_stream::stream;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, Stream, StreamExt};
-use hollowcast_kv_client::CONNECTION_WINDOW;
+use hollowcast_kv_client::internal::CONNECTION_WINDOW;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;

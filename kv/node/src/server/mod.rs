@@ -18,11 +18,12 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 
 use futures::stream::BoxStream;
+use hollowcast_kv_client::internal::MAX_MESSAGE_BYTES;
 use hollowcast_kv_client::proto::admin_server::AdminServer;
 use hollowcast_kv_client::proto::directory_server::DirectoryServer;
 use hollowcast_kv_client::proto::kv_server::KvServer;
 use hollowcast_kv_client::proto::shard_server::ShardServer;
-use hollowcast_kv_client::{Addressee, Client, Error, MAX_MESSAGE_BYTES, Result, Topology};
+use hollowcast_kv_client::{Addressee, Client, Error, Result, Topology};
 use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::InterceptedService;
 use tonic::service::{Interceptor, Routes};

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use async_stream::try_stream;
 use futures::stream::BoxStream;
-use hollowcast_kv_client::{Error, ErrorKind, GroupId, Result, Topology, Written, group_name};
+use hollowcast_kv_client::internal::group_name;
+use hollowcast_kv_client::{Error, ErrorKind, GroupId, Result, Topology, Written};
 use tokio::time::Instant;
 use tonic::{Request, Response, Streaming};
 

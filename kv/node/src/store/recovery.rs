@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use anyhow::anyhow;
-use hollowcast_kv_client::group_name;
+use hollowcast_kv_client::internal::group_name;
 
 use super::database::Database;
 use super::journal::Journal;

@@ -5,10 +5,10 @@ use std::io;
 use std::sync::Arc;
 
 use fjall::Slice;
+use hollowcast_kv_client::internal::quoted;
 use hollowcast_kv_client::proto::SlotMove;
 use hollowcast_kv_client::{
-    Batch, Error, ErrorKind, MAX_KEY_BYTES, Operation, Result, SLOTS, Slot, Token, Topology, Written, quoted,
-    slot_of,
+    Batch, Error, ErrorKind, MAX_KEY_BYTES, Operation, Result, SLOTS, Slot, Token, Topology, Written, slot_of,
 };
 use openraft::EntryPayload;
 use prost::Message;

@@ -106,7 +106,6 @@ pub fn encode_with(
 }
 
 /// Runs [`encode_with`], and returns the note on the [`Duplicates`] that it has dropped.
-#[doc(hidden)]
 pub fn encode_with_note(
     sources: &[Source],
     schema: &Schema,

@@ -19,7 +19,7 @@ use crate::ingest::format::may_be_packed;
 use crate::ingest::partition::PartitionColumn;
 use crate::ingest::table::MAX_ENTRIES;
 use crate::ingest::{Format, Source};
-use crate::shell::quoted;
+use crate::internal::shell::quoted;
 
 /// The longest path in an archive. It bounds the depth of its folders.
 const MAX_PATH_BYTES: usize = 1024;

@@ -12,7 +12,7 @@ use super::scanner::Scanner;
 use super::walker::{Stop, Walker, encoded};
 use crate::ingest::error::shown;
 use crate::ingest::{Fault, InputError, Source};
-use crate::shell::quoted;
+use crate::internal::shell::quoted;
 
 /// The values of all parent fields in a source.
 #[derive(Debug, Default)]

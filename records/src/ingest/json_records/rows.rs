@@ -9,7 +9,7 @@ use super::walker::{Walker, decoded, encoded};
 use crate::ingest::error::shown;
 use crate::ingest::headings::{is_usual_heading, is_value};
 use crate::ingest::{Fault, InputError, Source, is_null_word};
-use crate::shell::quoted;
+use crate::internal::shell::quoted;
 
 /// The topic of the notes on a header whose names are not the given ones.
 const OTHER_HEADER: &str = "other header";

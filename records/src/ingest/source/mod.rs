@@ -245,18 +245,6 @@ impl Source {
 
 #[cfg(feature = "columnar")]
 impl Source {
-    /// Reads a data frame from a file in the streaming format of Arrow. This is for the Python package.
-    #[doc(hidden)]
-    pub fn of_frame(name: String, file: File) -> Result<Self, InputError> {
-        Ok(Self { format: Format::Parquet, is_frame: true, ..Self::unrecognised(name, file.into())? })
-    }
-
-    /// Lets the types of a frame stand for rows that other machines [encode](super::BatchEncoder).
-    #[doc(hidden)]
-    pub fn stand_for_rows(&mut self) {
-        self.has_only_types = true;
-    }
-
     /// Returns the position of each column of a frame that fills a field, and the name of that field.
     pub(crate) fn frame_columns(&self) -> Result<Vec<(usize, String)>, InputError> {
         let headings = super::columnar::TableReader::open(self)?.headings;
@@ -269,6 +257,20 @@ impl Source {
 
     pub(super) fn allows_null_elements(&self) -> bool {
         self.allows_null_elements
+    }
+}
+
+/// What only the other crates of Hollowcast need.
+#[doc(hidden)]
+impl Source {
+    /// Reads a data frame from a file in the streaming format of Arrow. This is for the Python package.
+    pub fn of_frame(name: String, file: File) -> Result<Self, InputError> {
+        Ok(Self { format: Format::Parquet, is_frame: true, ..Self::unrecognised(name, file.into())? })
+    }
+
+    /// Lets the types of a frame stand for rows that other machines [encode](super::BatchEncoder).
+    pub fn stand_for_rows(&mut self) {
+        self.has_only_types = true;
     }
 }
 

@@ -12,7 +12,7 @@ use super::row_kind::{RowFacts, RowKind, classify_all};
 use super::survey::Seen;
 use crate::ingest::Source;
 use crate::ingest::error::shown;
-use crate::shell::quoted;
+use crate::internal::shell::quoted;
 
 /// The largest number of columns that a note lists.
 const LISTED_COLUMNS: usize = 256;

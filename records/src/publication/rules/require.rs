@@ -125,22 +125,6 @@ impl RangeValidator for Require {
 }
 
 impl Require {
-    /// Returns a warning if the rule seems to join several conditions, or has the quotes of another language. The rule then does not log it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn warning(&self, schema: Option<&Schema>) -> Option<String> {
-        let warning = self.misspelling(schema)?.warning(&self.text);
-        self.silence();
-        Some(format!("the rule {warning}"))
-    }
-
-    /// Tells whether the value has no quotes, and contains a comparison of another field.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn compares_another_field(&self, schema: &Schema) -> bool {
-        self.misspelling(Some(schema)).is_some_and(|found| found.compares_another_field)
-    }
-
     /// Keeps the rule and its clones from logging a warning.
     pub(in crate::publication) fn silence(&self) {
         self.is_warned.store(true, Ordering::Relaxed);
@@ -192,6 +176,24 @@ impl Require {
         let found = tally.offenders;
         (found.count > 0)
             .then(|| Finding::failing(&self.condition.to_string(), found.count, found.examples().cloned()))
+    }
+}
+
+/// What only the other crates of Hollowcast need.
+#[doc(hidden)]
+impl Require {
+    /// Returns a warning if the rule seems to join several conditions, or has the quotes of another language. The rule then does not log it.
+    #[must_use]
+    pub fn warning(&self, schema: Option<&Schema>) -> Option<String> {
+        let warning = self.misspelling(schema)?.warning(&self.text);
+        self.silence();
+        Some(format!("the rule {warning}"))
+    }
+
+    /// Tells whether the value has no quotes, and contains a comparison of another field.
+    #[must_use]
+    pub fn compares_another_field(&self, schema: &Schema) -> bool {
+        self.misspelling(Some(schema)).is_some_and(|found| found.compares_another_field)
     }
 }
 

@@ -10,8 +10,8 @@ use hollowcast::loader::Chain;
 use hollowcast::log::LogEntry;
 use hollowcast::unfilled::UNFILLED;
 use hollowcast::{Consumer, Dataset};
-use hollowcast_records::describe::fields::{FieldUse, VersionFields};
-use hollowcast_records::shell::quoted;
+use hollowcast_records::internal::describe::fields::{FieldUse, VersionFields};
+use hollowcast_records::internal::shell::quoted;
 use hollowcast_runtime::status::{Consumers, Diagnosis, until};
 use tokio::time::{Instant, timeout_at};
 

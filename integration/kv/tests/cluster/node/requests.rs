@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
+use hollowcast_kv_client::internal::within;
 use hollowcast_kv_client::proto::kv_client::KvClient;
 use hollowcast_kv_client::proto::shard_client::ShardClient;
 use hollowcast_kv_client::proto::{DeleteRequest, Expectation, GetRequest, SetRequest};
 use hollowcast_kv_client::{
-    Batch, Channels, Client, Error, ErrorKind, Level, Operation, Options, Selection, Token, within,
+    Batch, Channels, Client, Error, ErrorKind, Level, Operation, Options, Selection, Token,
 };
 use hollowcast_kv_trials::{Cluster, Layout, Signal, eventually, numbered_key, text};
 use rustix::process::{WaitOptions, waitpid};

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, bail, ensure};
-use hollowcast_kv_client::{GroupId, ReplicaId, Topology, group_name};
+use hollowcast_kv_client::internal::group_name;
+use hollowcast_kv_client::{GroupId, ReplicaId, Topology};
 
 use super::database_copy::{AfterDamage, open_copy};
 use super::replica::SalvagedReplica;

@@ -12,9 +12,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::{Context, ensure};
-use hollowcast_kv_client::{
-    DEFAULT_NAMESPACE, Entry, GroupId, Namespace, Position, SLOTS, Slot, Topology, listed,
-};
+use hollowcast_kv_client::internal::listed;
+use hollowcast_kv_client::{DEFAULT_NAMESPACE, Entry, GroupId, Namespace, Position, SLOTS, Slot, Topology};
 
 use folder::SalvagedFolder;
 use replica::SalvagedReplica;

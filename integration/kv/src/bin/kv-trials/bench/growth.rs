@@ -3,7 +3,8 @@
 use std::time::Instant;
 
 use anyhow::Result;
-use hollowcast_kv_client::{METADATA, listed};
+use hollowcast_kv_client::METADATA;
+use hollowcast_kv_client::internal::listed;
 use hollowcast_kv_trials::Cluster;
 
 use super::traffic::{VALUE_BYTES, milliseconds, print_latencies, write_steadily};

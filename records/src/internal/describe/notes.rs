@@ -124,7 +124,6 @@ pub fn of_publication(receipt: &Receipt, content: Content, staging: &Staging) ->
 }
 
 /// Warns that an urgent release does not reach paced consumers at once. The log does not record the urgency.
-#[doc(hidden)]
 #[must_use]
 pub fn of_pace(entry: &LogEntry) -> Option<String> {
     let target = entry.target(DEFAULT_RING);
