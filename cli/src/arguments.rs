@@ -11,12 +11,11 @@ use hollowcast::cache::StateSetting;
 use hollowcast::error::without_secrets;
 use hollowcast::log::liveness::TakeoverPolicy;
 use hollowcast::{Dataset, Store};
-#[doc(inline)]
-pub use hollowcast_cli_common::time::positive_time;
+pub(crate) use hollowcast_cli_common::time::positive_time;
 
 /// Options of all commands.
 #[derive(Args, Clone, Debug)]
-pub struct Common {
+pub(crate) struct Common {
     /// Folder for downloaded data, shared by all processes of the host [default: hollowcast in the user's cache folder]
     #[arg(long, global = true, env = "HOLLOWCAST_STATE_DIR", value_name = "DIR")]
     pub state_dir: Option<PathBuf>,
@@ -76,7 +75,7 @@ pub(crate) fn parse_option(text: &str) -> Result<(String, String), &'static str>
 
 /// The URL of a dataset, as the user wrote it.
 #[derive(Clone, Debug)]
-pub struct DatasetUrl(OsString);
+pub(crate) struct DatasetUrl(OsString);
 
 impl From<OsString> for DatasetUrl {
     fn from(url: OsString) -> Self {
@@ -93,7 +92,7 @@ impl fmt::Display for DatasetUrl {
 impl DatasetUrl {
     /// Returns the URL as a path if it names a file or standard input, which cannot be a dataset.
     #[must_use]
-    pub fn as_file(&self) -> Option<&Path> {
+    pub(crate) fn as_file(&self) -> Option<&Path> {
         Some(Path::new(&self.0)).filter(|path| path.is_file() || self.0 == "-")
     }
 
@@ -107,7 +106,7 @@ impl DatasetUrl {
     }
 
     /// Opens the dataset with the options for its store.
-    pub fn open(&self, common: &Common) -> hollowcast::Result<Dataset> {
+    pub(crate) fn open(&self, common: &Common) -> hollowcast::Result<Dataset> {
         Dataset::open_with(&self.0, &common.borrowed_store_options())
     }
 
@@ -133,14 +132,14 @@ impl DatasetUrl {
     }
 
     /// Opens the URL as a folder or bucket that contains datasets.
-    pub fn open_store(&self, common: &Common) -> hollowcast::Result<Store> {
+    pub(crate) fn open_store(&self, common: &Common) -> hollowcast::Result<Store> {
         Store::open(&self.0, &common.borrowed_store_options())
     }
 }
 
 /// Options for the case that another producer is live.
 #[derive(Args, Clone, Debug)]
-pub struct TakeoverArgs {
+pub(crate) struct TakeoverArgs {
     /// Wait for the active producer to exit; TIME is an optional timeout
     #[arg(long, value_name = "TIME", num_args = 0..=1, require_equals = true, default_missing_value = FOREVER, conflicts_with = "take_over")]
     wait: Option<WaitLimit>,
@@ -152,7 +151,7 @@ pub struct TakeoverArgs {
 impl TakeoverArgs {
     /// Returns the policy. Without an option, a live producer is an error.
     #[must_use]
-    pub fn policy(&self) -> TakeoverPolicy {
+    pub(crate) fn policy(&self) -> TakeoverPolicy {
         match self.wait {
             _ if self.take_over => TakeoverPolicy::TakeOver,
             None => TakeoverPolicy::Refuse,

@@ -5,8 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use anyhow::Result;
 use hollowcast::Dataset;
 use hollowcast::announce::{Bus, InProcessBus, flush};
-#[doc(inline)]
-pub use hollowcast_cli_common::bus::open_url;
+pub(crate) use hollowcast_cli_common::bus::open_url;
 
 use crate::arguments::Common;
 use crate::output::message;
@@ -31,7 +30,7 @@ pub(crate) async fn flushed_after<T>(command: impl Future<Output = T>) -> T {
 }
 
 /// Opens the bus of `--bus`. Without this option, returns a bus within the process, where nobody listens.
-pub fn open(common: &Common) -> Result<Arc<dyn Bus>> {
+pub(crate) fn open(common: &Common) -> Result<Arc<dyn Bus>> {
     let Some(url) = &common.bus else { return Ok(Arc::new(InProcessBus::new())) };
     open_flushed(url)
 }
@@ -46,7 +45,7 @@ pub(crate) fn open_flushed(url: &str) -> Result<Arc<dyn Bus>> {
 }
 
 /// Warns an operator who has changed what consumers use, but has not passed --bus. Fleets that share a local folder have no bus.
-pub fn warn_if_missing(common: &Common, dataset: &Dataset) {
+pub(crate) fn warn_if_missing(common: &Common, dataset: &Dataset) {
     if common.bus.is_none() && !dataset.url().starts_with("file:") {
         message("consumers that listen on a message bus notice this at their next poll; with --bus, at once");
     }

@@ -2,19 +2,20 @@
 //!
 //! This crate is internal, and promises no stable API.
 //!
-//! Each command has a module in [`cmd`]. Results are printed to standard output and messages to standard error; [`exit`] lists the exit statuses.
+//! Each command has a module in `cmd`. Results are printed to standard output and messages to standard error;
+//! [`hollowcast_runtime::exit`] lists the exit statuses.
 
 #![forbid(unsafe_code)]
 
-pub mod arguments;
-pub mod bus;
-pub mod cmd;
+mod arguments;
+mod bus;
+mod cmd;
 mod command_line;
 mod describe;
 #[cfg(target_os = "linux")]
 mod orphans;
-pub mod schema_file;
-pub mod session;
+mod schema_file;
+mod session;
 mod threads;
 mod wording;
 
@@ -26,13 +27,13 @@ use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory, FromArgMatches};
 use hollowcast_cli_common::help;
-pub use hollowcast_cli_common::{signing, state_directory};
+use hollowcast_cli_common::{signing, state_directory};
 use hollowcast_runtime::log_queue;
 use tokio::runtime::Runtime;
 
 use cmd::Lifetime;
 use command_line::{CommandLine, GROUPS};
-pub use hollowcast_runtime::{exit, interrupt, log, output, progress};
+use hollowcast_runtime::{exit, interrupt, log, output, progress};
 use signing::SigningFlags;
 use state_directory::StateFlags;
 use threads::Workload;
@@ -43,15 +44,10 @@ pub fn command() -> clap::Command {
     CommandLine::command()
 }
 
-/// Parses the command line and runs the command.
+/// Parses the command line and runs the command, with this text for `--version`. Only the binary knows the commit, so
+/// that this crate need not be compiled after each one.
 #[must_use]
-pub fn run() -> ExitCode {
-    run_as_version(env!("CARGO_PKG_VERSION"))
-}
-
-/// Does what [`run`] does, with this text for `--version`. Only the binary knows the commit, so that this crate need not be compiled after each one.
-#[must_use]
-pub fn run_as_version(version: &'static str) -> ExitCode {
+pub fn run(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
     let parser = || command().version(version).mut_args(command_line::without_empty_variable);
     let matches = help::parse(parser, GROUPS, &line)

@@ -17,5 +17,5 @@ fn main() -> ExitCode {
     address_space::limit_arenas();
     #[cfg(any(target_env = "musl", clippy))]
     allocator::return_memory_at_once();
-    hollowcast_cli::run_as_version(hollowcast_commit::version!())
+    hollowcast_cli::run(hollowcast_commit::version!())
 }

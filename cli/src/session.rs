@@ -22,14 +22,14 @@ use crate::progress::bars;
 use crate::wording::reword;
 
 /// A dataset that is open for reading.
-pub struct Session {
+pub(crate) struct Session {
     /// Loads versions.
     pub loader: VersionLoader,
 }
 
 impl Session {
     /// Opens `dataset` for reading.
-    pub fn open(dataset: &Dataset, common: &Common) -> Result<Self> {
+    pub(crate) fn open(dataset: &Dataset, common: &Common) -> Result<Self> {
         Ok(Self { loader: VersionLoader::open(dataset, &memory(common))?.with_progress(bars()) })
     }
 
@@ -41,13 +41,13 @@ impl Session {
 
     /// Loads only the type called `name`, or all types for `None`.
     #[must_use]
-    pub fn of_type(self, name: Option<&str>) -> Self {
+    pub(crate) fn of_type(self, name: Option<&str>) -> Self {
         if name.is_some() { self.of_types(name) } else { self }
     }
 
     /// Loads no records, only the schema of a version.
     #[must_use]
-    pub fn without_records(self) -> Self {
+    pub(crate) fn without_records(self) -> Self {
         self.of_types(None)
     }
 
@@ -57,14 +57,14 @@ impl Session {
     }
 
     /// Reads the current version chain, with a warning if the dataset is a mirror that has stopped.
-    pub async fn chain(&self) -> Result<Chain> {
+    pub(crate) async fn chain(&self) -> Result<Chain> {
         let dataset = self.loader.dataset();
         let (chain, ()) = try_join(Chain::open(dataset), warn_if_stopped(dataset).map(Ok)).await?;
         Ok(chain)
     }
 
     /// Loads `version`, or the newest version for `None`, with a message if consumers are held at another one.
-    pub async fn load(&self, version: Option<u64>) -> Result<Loaded> {
+    pub(crate) async fn load(&self, version: Option<u64>) -> Result<Loaded> {
         self.load_named(version.map(|number| VersionName::Number(Version(number)))).await
     }
 
@@ -138,7 +138,7 @@ pub(crate) fn with_url(error: anyhow::Error, url: &DatasetUrl, trust_flag: &str)
 }
 
 /// Returns the table of the type called `name`; for `None`, the dataset must have only one type.
-pub fn table_of<'s>(state: &'s State, name: Option<&str>) -> Result<&'s Table> {
+pub(crate) fn table_of<'s>(state: &'s State, name: Option<&str>) -> Result<&'s Table> {
     match (name, state.tables()) {
         (Some(name), _) => Ok(state.table(name).ok_or_else(|| no_type(name, &[state]))?),
         (None, [only]) => Ok(only),
@@ -151,7 +151,7 @@ pub fn table_of<'s>(state: &'s State, name: Option<&str>) -> Result<&'s Table> {
 
 /// Returns the error that none of `states` has a type called `name`.
 #[must_use]
-pub fn no_type(name: &str, states: &[&State]) -> NotFound {
+pub(crate) fn no_type(name: &str, states: &[&State]) -> NotFound {
     NotFound(format!("the dataset has no type {name}; it has {}", type_names(states)))
 }
 
@@ -164,12 +164,12 @@ fn type_names(states: &[&State]) -> String {
 
 /// Creates an operator with the name of user and host.
 #[must_use]
-pub fn operator(dataset: &Dataset) -> Operator {
+pub(crate) fn operator(dataset: &Dataset) -> Operator {
     Operator::new(dataset, user_and_host()).warnings(warn)
 }
 
 /// Returns the memory for loaded versions.
 #[must_use]
-pub fn memory(common: &Common) -> Memory {
+pub(crate) fn memory(common: &Common) -> Memory {
     Memory::Mapped(common.state_dir.clone())
 }

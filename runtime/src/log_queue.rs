@@ -15,7 +15,7 @@ const LINE_WAIT: Duration = Duration::from_millis(20);
 const EXIT_WAIT: Duration = Duration::from_secs(1);
 
 /// The queue of standard error.
-pub static STDERR: LogQueue = LogQueue::new();
+pub(crate) static STDERR: LogQueue = LogQueue::new();
 /// The queue of standard output, for services that print their progress there.
 pub static STDOUT: LogQueue = LogQueue::new();
 

@@ -34,7 +34,7 @@ const LOOKUPS: u64 = 500_000;
 #[command(after_help = "Examples:
   hollowcast bench
   hollowcast bench --records 5000000 --rounds 5 --json")]
-pub struct Bench {
+pub(crate) struct Bench {
     /// Number of movies in the dataset
     #[arg(long, default_value_t = 500_000, value_parser = clap::value_parser!(u32).range(1000..=50_000_000))]
     records: u32,
@@ -45,7 +45,7 @@ pub struct Bench {
 
 impl Bench {
     /// Measures and prints the figures.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         if cfg!(debug_assertions) {
             message("this program was built without optimisation, so the figures are not representative");
         }

@@ -12,14 +12,14 @@ use crate::command_line::CommandLine;
   hollowcast completions bash > ~/.local/share/bash-completion/completions/hollowcast
   hollowcast completions zsh > ~/.zfunc/_hollowcast
   hollowcast completions fish > ~/.config/fish/completions/hollowcast.fish")]
-pub struct Completions {
+pub(crate) struct Completions {
     /// The shell
     shell: Shell,
 }
 
 impl Completions {
     /// Prints the script.
-    pub fn run(&self) -> Result<u8> {
+    pub(crate) fn run(&self) -> Result<u8> {
         manual::completions(CommandLine::command(), self.shell)
     }
 }

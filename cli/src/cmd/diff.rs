@@ -40,7 +40,7 @@ const DATASETS: &str = "Comparing two datasets";
   hollowcast diff ./production/airports ./staging/airports
   hollowcast diff ./data/airports 1 2 --summary
   hollowcast diff ./data/shop 5 6 --type Price --limit 20 --json")]
-pub struct Diff {
+pub(crate) struct Diff {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -93,7 +93,7 @@ impl Operand {
 
 impl Diff {
     /// Prints the differences.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let [older, newer] = match &self.from {
             Some(Operand::Dataset(other)) => Box::pin(self.load_datasets(other, common)).await?,
             Some(Operand::Version(from)) => Box::pin(self.load_versions(Some(*from), common)).await?,

@@ -23,7 +23,7 @@ const COMMON_OPTIONS: &[&str] = &["type", "message", "tag", "dry-run", "wait", "
   hollowcast set ./data/airports EDDF 'name=Frankfurt am Main' elevation=364 --message surveyed
   hollowcast set ./data/airports EDDF iata=null
   hollowcast set ./data/movies 1 released.year=1972 'cast=[\"Natalya Bondarchuk\"]'")]
-pub struct Set {
+pub(crate) struct Set {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -45,7 +45,7 @@ pub struct Set {
 #[command(mut_args = hidden_unless(COMMON_OPTIONS), after_help = "Examples:
   hollowcast delete ./data/airports EDDT EDDI --message closed
   hollowcast delete ./data/shop Bonn,2026-03-04 --type Sale")]
-pub struct Delete {
+pub(crate) struct Delete {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -67,14 +67,14 @@ struct EditArgs {
 
 impl Set {
     /// Publishes the changed record.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         Box::pin(self.edit.run(&self.dataset, common, |edit| edit.set(&self.key, &self.values))).await
     }
 }
 
 impl Delete {
     /// Publishes a version without the records.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         Box::pin(self.edit.run(&self.dataset, common, |edit| edit.delete(&self.keys))).await
     }
 }

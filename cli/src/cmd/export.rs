@@ -31,7 +31,7 @@ const STDOUT: &str = "/dev/stdout";
   hollowcast export ./data/shop --out ./shop-export")]
 // The flags are independent of each other.
 #[allow(clippy::struct_excessive_bools)]
-pub struct Export {
+pub(crate) struct Export {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -79,7 +79,7 @@ enum Format {
 
 impl Export {
     /// Prints the records.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         if let Some(conflict) = self.conflict(common) {
             return Err(Usage(conflict.to_owned()).into());
         }

@@ -42,7 +42,7 @@ Examples:
   hollowcast find ./data/airports --sort -elevation --limit 10 --select icao,name
   hollowcast find ./data/countries --containing first,last=192.0.2.1
   hollowcast find ./data/prices sku=T-1 --containing from,until:exclusive=2026-03-01")]
-pub struct Find {
+pub(crate) struct Find {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -79,7 +79,7 @@ pub struct Find {
 
 impl Find {
     /// Prints the matches, or their number.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let conditions = self.filters.iter().map(|text| condition(text)).collect::<Result<Vec<_>>>()?;
         let dataset = self.dataset.open(common)?;
         let session =

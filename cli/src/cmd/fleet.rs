@@ -28,7 +28,7 @@ use crate::output::{counted, message, print_json, print_table};
 #[command(after_help = "Examples:
   hollowcast fleet ./data/airports
   hollowcast fleet s3://bucket/path/airports --stuck --json")]
-pub struct Fleet {
+pub(crate) struct Fleet {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -39,7 +39,7 @@ pub struct Fleet {
 
 impl Fleet {
     /// Prints the consumers.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let chain = Chain::open(&dataset).await?;
         warn_if_stopped(&dataset).await;

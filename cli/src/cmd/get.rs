@@ -27,7 +27,7 @@ use hollowcast_records::record_json;
   hollowcast get ./data/airports EDDF KJFK
   hollowcast get ./data/cities '3039154,\"Ehl, Tarter\"' --type City --version 3
   hollowcast get ./data/shop 42 --type Product --at-least 0/16B3748")]
-pub struct Get {
+pub(crate) struct Get {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -50,7 +50,7 @@ pub struct Get {
 
 impl Get {
     /// Prints the records.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let state = &self.load(common).await?;
         let table = table_of(state, self.type_name.as_deref())?;
         let schema = state.schema();

@@ -34,7 +34,7 @@ use hollowcast_records::ingest::KeyParser;
   hollowcast history ./data/airports EDDF
   hollowcast history ./data/airports EDDF --limit 1
   hollowcast history ./data/cities '3039154,\"Ehl, Tarter\"' --type City --json")]
-pub struct History {
+pub(crate) struct History {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -51,7 +51,7 @@ pub struct History {
 
 impl History {
     /// Prints the changes.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let types = self.type_name.as_ref().map_or_else(TypeFilter::all, |name| TypeFilter::only([name]));
         let options = HistoryOptions { memory: memory(common), types, progress: bars() };
         let dataset = self.dataset.open(common)?;

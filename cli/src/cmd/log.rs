@@ -51,7 +51,7 @@ const OPTIONAL: [&str; 3] = ["EPOCH", "OLDEST", "CHANGES"];
 #[command(after_help = "Examples:
   hollowcast log ./data/airports
   hollowcast log ./data/airports --limit 20")]
-pub struct Log {
+pub(crate) struct Log {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -62,7 +62,7 @@ pub struct Log {
 
 impl Log {
     /// Prints the entries.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let length = Listing::length(self.limit, common.json);
         // One more number tells whether there are older entries.

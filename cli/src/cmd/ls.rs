@@ -31,7 +31,7 @@ const AT_ONCE: usize = 16;
 #[command(after_help = "Examples:
   hollowcast ls ./data
   hollowcast ls s3://bucket/path --json")]
-pub struct Ls {
+pub(crate) struct Ls {
     /// The folder or bucket that contains the datasets
     #[arg(value_name = "DIR", default_value = ".")]
     store: DatasetUrl,
@@ -39,7 +39,7 @@ pub struct Ls {
 
 impl Ls {
     /// Prints the datasets.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let datasets = self.datasets(common).await?;
         let results: Vec<_> = stream::iter(&datasets).map(Listed::read).buffered(AT_ONCE).collect().await;
         let (mut listed, mut code) = (Vec::new(), exit::DONE);

@@ -13,7 +13,7 @@ use crate::command_line::CommandLine;
 #[command(after_help = "Examples:
   hollowcast man > hollowcast.1
   hollowcast man --out ~/.local/share/man/man1")]
-pub struct ManPage {
+pub(crate) struct ManPage {
     /// Write a main page and a page for each command to this folder: hollowcast.1, hollowcast-get.1 and so on
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -21,7 +21,7 @@ pub struct ManPage {
 
 impl ManPage {
     /// Prints or writes the pages.
-    pub fn run(&self) -> Result<u8> {
+    pub(crate) fn run(&self) -> Result<u8> {
         manual::pages(CommandLine::command(), self.out.as_deref())
     }
 }

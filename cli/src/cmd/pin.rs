@@ -34,7 +34,7 @@ use crate::session::{explained, operator};
   hollowcast pin ./data/airports 41 --ring canary
   hollowcast pin ./data/airports 2026-03-04T09:00+01:00
   hollowcast pin ./data/airports 40 --json")]
-pub struct Pin {
+pub(crate) struct Pin {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -62,7 +62,7 @@ pub struct Pin {
   hollowcast unpin ./data/airports --plan canary:10m,100%
   hollowcast unpin ./data/airports --now
   hollowcast unpin ./data/airports --ring canary")]
-pub struct Unpin {
+pub(crate) struct Unpin {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -78,7 +78,7 @@ pub struct Unpin {
 
 impl Pin {
     /// Pins the consumers.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let mut operator = operator(&dataset).bus(&bus::open(common)?);
         let ring = self.ring.as_deref().unwrap_or(DEFAULT_RING);
@@ -103,7 +103,7 @@ impl Pin {
 
 impl Unpin {
     /// Releases the consumers.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let mut operator = operator(&dataset).message(&self.message)?.bus(&bus::open(common)?);
         let (ring, staging) = (self.ring.as_deref().unwrap_or(DEFAULT_RING), self.staging.staging()?);

@@ -43,7 +43,7 @@ A configuration for one file:
 
 The file service/produce.toml in the repository explains all keys of the configuration. Each key is also an environment variable: source.files is
 HOLLOWCAST_SOURCE_FILES.")]
-pub struct Produce {
+pub(crate) struct Produce {
     /// The configuration file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -64,7 +64,7 @@ pub struct Produce {
 
 impl Produce {
     /// Publishes until the process is told to end.
-    pub async fn run(self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(self, common: &Common) -> Result<u8> {
         let given = GivenSettings::read::<ProducerConfiguration>(self.config.as_deref());
         let given = given.map_err(|error| Usage(error.to_string()))?;
         let configuration = self.configuration(&given, common)?;

@@ -28,7 +28,7 @@ use crate::session::Session;
   hollowcast retain ./data/airports --dry-run
   hollowcast retain ./data/airports --keep 20 --max-age 7d
   hollowcast retain ./data/airports --keep 1 --max-age 0s")]
-pub struct Retain {
+pub(crate) struct Retain {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -48,7 +48,7 @@ pub struct Retain {
 
 impl Retain {
     /// Deletes old versions, or lists them in a dry run.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let policy = RetentionPolicy { versions: self.keep, max_age: self.max_age.into() };
         let dataset = self.dataset.open(common)?;
         let mut retention = Retention::new(&dataset, user_and_host(), policy).message(&self.message)?;

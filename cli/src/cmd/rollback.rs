@@ -33,7 +33,7 @@ use crate::session::{explained, memory, operator, warn};
   hollowcast rollback ./data/airports 41
   hollowcast rollback ./data/airports 2026-03-04T08:00:00Z
   hollowcast rollback ./data/airports 41 --wait=30s --json")]
-pub struct Rollback {
+pub(crate) struct Rollback {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -54,7 +54,7 @@ pub struct Rollback {
 
 impl Rollback {
     /// Pins consumers, publishes the version and releases the consumers.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let started = Instant::now();
         let (dataset, bus) = (self.dataset.open(common)?, bus::open(common)?);
         let mut operator = operator(&dataset).bus(&bus);

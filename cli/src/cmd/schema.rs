@@ -18,7 +18,7 @@ use crate::session::Session;
   hollowcast schema ./data/airports > airport.capnp
   hollowcast schema ./data/airports --compiled | capnpc-rust
   hollowcast schema ./data/airports --readers")]
-pub struct SchemaVerb {
+pub(crate) struct SchemaVerb {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -35,7 +35,7 @@ pub struct SchemaVerb {
 
 impl SchemaVerb {
     /// Prints the schema.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let session = Session::open(&self.dataset.open(common)?, common)?.without_records();
         let loaded = session.load_named(self.version).await?;
         let schema = loaded.state.schema();

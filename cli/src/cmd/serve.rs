@@ -35,7 +35,7 @@ use crate::{bus, log};
   curl http://127.0.0.1:8080/api/airports/Airport/EDDF
 
 The file service/serve.toml in the repository explains all keys of the configuration. Each key is also an environment variable: http.listen is HOLLOWCAST_HTTP_LISTEN.")]
-pub struct Serve {
+pub(crate) struct Serve {
     /// Datasets; a URL that ends in /* means all datasets under it, including datasets that are created later
     #[arg(value_name = "URL")]
     datasets: Vec<String>,
@@ -118,7 +118,7 @@ impl AccessFlags {
 
 impl Serve {
     /// Serves until the process is told to end.
-    pub async fn run(self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(self, common: &Common) -> Result<u8> {
         if self.packed.apply()
             && let Some(word) = self.datasets.iter().find(|url| matches!(url.as_str(), "true" | "false"))
         {

@@ -24,7 +24,7 @@ use crate::session::{Session, explained, operator, optional_version_of};
 #[command(after_help = "Examples:
   hollowcast snapshot ./data/airports
   hollowcast snapshot ./data/airports --version 41 --json")]
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -38,7 +38,7 @@ pub struct Snapshot {
 
 impl Snapshot {
     /// Writes the snapshot and records it in the log.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let Session { loader } = Session::open(&self.dataset.open(common)?, common)?;
         let version = match self.version {
             // It must not lead past a pin.

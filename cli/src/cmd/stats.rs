@@ -18,7 +18,7 @@ use crate::session::Session;
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast stats ./data/airports")]
-pub struct Stats {
+pub(crate) struct Stats {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -29,7 +29,7 @@ pub struct Stats {
 
 impl Stats {
     /// Prints the sizes.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let session = Session::open(&self.dataset.open(common)?, common)?.keeping_packed_rows();
         let loaded = session.load_named(self.version).await?;
         let state = &loaded.state;

@@ -29,7 +29,7 @@ use crate::session::optional_version_of;
 #[command(after_help = "Examples:
   hollowcast verify ./data/airports
   hollowcast verify ./data/airports --version 6")]
-pub struct Verify {
+pub(crate) struct Verify {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -40,7 +40,7 @@ pub struct Verify {
 
 impl Verify {
     /// Verifies the dataset and prints a summary.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let version = optional_version_of(&dataset, self.version).await?;
         let options = VerifyOptions { version, progress: bars() };

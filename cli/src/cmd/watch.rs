@@ -54,7 +54,7 @@ const POLL_LOG: Duration = Duration::from_secs(5);
   hollowcast watch ./data/airports --ring canary --name probe
   hollowcast watch ./data/shop --type Product --type Price
   hollowcast watch ./data/shop --type Product --part 3/16")]
-pub struct Watch {
+pub(crate) struct Watch {
     /// The dataset, which may not exist yet
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -94,7 +94,7 @@ pub struct Watch {
 
 impl Watch {
     /// Prints refreshes until the program is interrupted.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let (reached, mut versions) = tokio::sync::watch::channel(0);
         let (end, ended) = oneshot::channel();
         let end = Mutex::new(Some(end));

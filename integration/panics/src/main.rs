@@ -22,5 +22,5 @@ fn main() -> ExitCode {
             eprint!("{line}");
         });
     }
-    hollowcast_cli::run()
+    hollowcast_cli::run(env!("CARGO_PKG_VERSION"))
 }

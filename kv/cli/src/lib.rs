@@ -31,15 +31,10 @@ use hollowcast_runtime::{log, log_queue, progress};
 use arguments::{Arguments, GROUPS};
 use cmd::Lifetime;
 
-/// Parses the command line and runs the command.
+/// Parses the command line and runs the command, with this text for `--version`. Only the binary knows the commit, so
+/// that this crate need not be compiled after each one.
 #[must_use]
-pub fn run() -> ExitCode {
-    run_as_version(env!("CARGO_PKG_VERSION"))
-}
-
-/// Does what [`run`] does, with this text for `--version`. Only the binary knows the commit, so that this crate need not be compiled after each one.
-#[must_use]
-pub fn run_as_version(version: &'static str) -> ExitCode {
+pub fn run(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
     let arguments = help::parse(|| Arguments::command().version(version), GROUPS, &line)
         .and_then(|matches| Arguments::from_arg_matches(&matches));

@@ -11,5 +11,5 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    hollowcast_kv::run_as_version(hollowcast_commit::version!())
+    hollowcast_kv::run(hollowcast_commit::version!())
 }

@@ -15,4 +15,4 @@ pub use outage::Outage;
 pub use readiness::Readiness;
 pub use report::{described, kept};
 pub use retention::RetentionConfiguration;
-pub use rights::StoreRights;
+pub(crate) use rights::StoreRights;

@@ -15,11 +15,11 @@ const PROBE: ObjectName = ObjectName::Probe(Attempt(0));
 
 /// Knows whether an instance can read and write its store. It concerns only readiness, and delays no takeover. Clones share the result.
 #[derive(Clone, Default)]
-pub struct StoreRights(Arc<Mutex<Option<String>>>);
+pub(crate) struct StoreRights(Arc<Mutex<Option<String>>>);
 
 impl StoreRights {
     /// Tries the rights until they are proven, or until the handle is dropped.
-    pub fn try_on(&self, dataset: &Dataset) -> AbortOnDropHandle<()> {
+    pub(crate) fn try_on(&self, dataset: &Dataset) -> AbortOnDropHandle<()> {
         *self.0.lock() = Some(format!("the permissions on {dataset} are being tested"));
         tasks::spawn("store rights", (self.clone(), dataset.clone()), |(rights, dataset)| {
             Box::pin(async move {
@@ -38,13 +38,13 @@ impl StoreRights {
     }
 
     /// Notes that the instance has written to the store, for example its claim.
-    pub fn are_proven(&self) {
+    pub(crate) fn are_proven(&self) {
         *self.0.lock() = None;
     }
 
     /// Returns the reason why the instance is not ready.
     #[must_use]
-    pub fn obstacle(&self) -> Option<String> {
+    pub(crate) fn obstacle(&self) -> Option<String> {
         self.0.lock().clone()
     }
 }

@@ -25,7 +25,7 @@ use utoipa_axum::routes;
 
 pub(crate) use revision::{VERSION, numbered};
 pub(crate) use shortcut::LOOKUP;
-pub use shortcut::shortcut;
+pub(crate) use shortcut::shortcut;
 
 use crate::http::{ErrorAnswer, compression};
 use crate::read::{Datasets, Guarded};

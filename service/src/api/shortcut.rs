@@ -17,7 +17,7 @@ pub(crate) const LOOKUP: &str = "/api/{dataset}/{type}/{key}";
 ///
 /// It answers only if it finds the record in the current version. The router answers all other requests, so that it alone knows errors and parameters.
 #[must_use]
-pub fn shortcut(datasets: Datasets, guard: &Guard) -> Shortcut {
+pub(crate) fn shortcut(datasets: Datasets, guard: &Guard) -> Shortcut {
     let (datasets, token, places) = (Guarded::new(datasets), guard.token(), guard.places());
     let counter = guard.counter(LOOKUP, StatusCode::OK);
     Box::new(move |request| {

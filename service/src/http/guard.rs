@@ -19,7 +19,7 @@ use crate::metrics::Metrics;
 
 /// Applies the token and the limits of a configuration to requests, and counts them.
 #[derive(Clone)]
-pub struct Guard {
+pub(crate) struct Guard {
     token: Token,
     /// A request that finds no place is refused at once, since waiting ones would only make an overload worse.
     places: Arc<Semaphore>,
@@ -31,7 +31,7 @@ pub struct Guard {
 }
 
 /// Counts the answers of one route with one status.
-pub struct RequestCounter {
+pub(crate) struct RequestCounter {
     requests: IntCounter,
     durations: Histogram,
 }
@@ -41,7 +41,10 @@ impl Guard {
     ///
     /// # Errors
     /// The token cannot be read.
-    pub fn new(configuration: &HttpConfiguration, metrics: &Metrics) -> Result<Self, ConfigurationError> {
+    pub(crate) fn new(
+        configuration: &HttpConfiguration,
+        metrics: &Metrics,
+    ) -> Result<Self, ConfigurationError> {
         let token = Token::open(configuration, None, &Reloader::new(metrics))?;
         Ok(Self::with_token(configuration, metrics, token))
     }
@@ -69,7 +72,7 @@ impl Guard {
 
     /// Returns the token, for answers that do not go through [`Guard::protect`].
     #[must_use]
-    pub fn token(&self) -> Token {
+    pub(crate) fn token(&self) -> Token {
         self.token.clone()
     }
 
@@ -80,13 +83,13 @@ impl Guard {
 
     /// Returns the counter of `route` and `status`.
     #[must_use]
-    pub fn counter(&self, route: &str, status: StatusCode) -> RequestCounter {
+    pub(crate) fn counter(&self, route: &str, status: StatusCode) -> RequestCounter {
         let requests = self.requests.with_label_values(&[route, status.as_str()]);
         RequestCounter { requests, durations: self.durations.with_label_values(&[route]) }
     }
 
     /// Guards all routes of `router`.
-    pub fn protect(self, router: Router) -> Router {
+    pub(crate) fn protect(self, router: Router) -> Router {
         let body_limit = DefaultBodyLimit::max(self.max_bytes);
         router.layer(body_limit).layer(from_fn_with_state(Arc::new(self), answer))
     }
@@ -124,7 +127,7 @@ impl Guard {
 
 impl RequestCounter {
     /// Counts an answer to a request that began at `begun`.
-    pub fn count(&self, begun: Instant) {
+    pub(crate) fn count(&self, begun: Instant) {
         self.requests.inc();
         self.durations.observe(begun.elapsed().as_secs_f64());
     }

@@ -28,7 +28,7 @@ use utoipa::ToSchema;
 
 use crate::configuration::{ConfigurationError, Secret, TOKEN_VARIABLE, optional, time_limit};
 pub(crate) use grant::{Grant, Right};
-pub use guard::{Guard, RequestCounter};
+pub(crate) use guard::{Guard, RequestCounter};
 pub use hollowcast_runtime::http::{Server, Shortcut, monitor, operations};
 pub(crate) use hosts::Hosts;
 pub(crate) use reload::Reloader;
@@ -64,7 +64,7 @@ impl HttpConfiguration {
 
 /// An error as JSON.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct ErrorAnswer {
+pub(crate) struct ErrorAnswer {
     /// The reason, and what to do about it.
     #[schema(example = "version 17 has no type Airprot; it has Airport, Country")]
     pub error: String,
@@ -72,13 +72,13 @@ pub struct ErrorAnswer {
 
 impl ErrorAnswer {
     /// Returns the response with this error.
-    pub fn response(status: StatusCode, error: impl Into<String>) -> Response {
+    pub(crate) fn response(status: StatusCode, error: impl Into<String>) -> Response {
         (status, Json(Self { error: error.into() })).into_response()
     }
 }
 
 /// Compresses answers that do not fit into one packet.
 #[must_use]
-pub fn compression() -> CompressionLayer<SizeAbove> {
+pub(crate) fn compression() -> CompressionLayer<SizeAbove> {
     CompressionLayer::new().quality(CompressionLevel::Fastest).compress_when(SizeAbove::new(1400))
 }

@@ -41,7 +41,7 @@ impl Token {
 
     /// Returns whether a request has the token: as a bearer token, or as the password of any user, which browsers ask for.
     #[must_use]
-    pub fn admits(&self, headers: &HeaderMap) -> bool {
+    pub(crate) fn admits(&self, headers: &HeaderMap) -> bool {
         self.grant(headers).is_some()
     }
 

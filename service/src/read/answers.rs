@@ -246,7 +246,7 @@ pub enum EventKind {
 
 /// A refresh that changed the version of this service. Readers see the new version already.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Refreshed {
+pub(crate) struct Refreshed {
     /// The dataset.
     pub dataset: String,
     /// The version before; 0 for the first one. After a restore from a backup, it can have the same number as the new one.

@@ -221,7 +221,7 @@ impl Datasets {
 
     /// Returns the size of the state directory; `None` if it cannot be listed.
     #[must_use]
-    pub fn state_directory_bytes(&self) -> Option<u64> {
+    pub(crate) fn state_directory_bytes(&self) -> Option<u64> {
         self.0.memory.state_directory()?.used_bytes().ok()
     }
 

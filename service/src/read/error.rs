@@ -160,7 +160,7 @@ impl ReadError {
 
     /// Returns the time after which another try can succeed, for the header `Retry-After`.
     #[must_use]
-    pub fn retry_after(&self) -> Option<Duration> {
+    pub(crate) fn retry_after(&self) -> Option<Duration> {
         (self.status() == StatusCode::SERVICE_UNAVAILABLE).then_some(Duration::from_secs(5))
     }
 }

@@ -304,7 +304,7 @@ impl Followed {
 
     /// Reports each refresh that changes the version or its content, from now on.
     #[must_use]
-    pub fn refreshes(&self) -> broadcast::Receiver<Refreshed> {
+    pub(crate) fn refreshes(&self) -> broadcast::Receiver<Refreshed> {
         self.refreshes.subscribe()
     }
 }

@@ -106,7 +106,12 @@ impl View {
     ///
     /// # Errors
     /// As [`View::record`].
-    pub fn print_record(&self, type_name: &str, key: &str, out: &mut Vec<u8>) -> Result<bool, ReadError> {
+    pub(crate) fn print_record(
+        &self,
+        type_name: &str,
+        key: &str,
+        out: &mut Vec<u8>,
+    ) -> Result<bool, ReadError> {
         let (plan, table) = self.version.find(type_name)?;
         let key = plan.key(key)?;
         let row = table.get_bytes(&key).inspect(Row::prefetch_values);

@@ -37,7 +37,7 @@ use crate::output::{message, print, print_json, print_table};
 
 The exit status is 3 if a permission is missing or the bus fails. Permissions for reports count only if
 HOLLOWCAST_FLEET is set, or if a policy or a rollout waits for reports.")]
-pub struct Check {
+pub(crate) struct Check {
     /// The dataset, which need not exist yet
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -51,7 +51,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 impl Check {
     /// Tries the rights and prints the results, also if an error ends the trials early.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let retries = RetryOptions { limit: PATIENCE, ..RetryOptions::default() };
         let mut trials = Trials::new(self.dataset.open(common)?.with_retries(retries));
         let mut reports = Trials::new(Fleet::open(&trials.dataset)?.home().clone());

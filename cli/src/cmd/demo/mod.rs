@@ -26,7 +26,7 @@ use crate::exit::{self, Usage};
 #[command(after_help = "Examples:
   hollowcast demo
   hollowcast demo --dir ./tour")]
-pub struct Demo {
+pub(crate) struct Demo {
     /// A new or empty folder [default: a new temporary folder]
     #[arg(long)]
     dir: Option<PathBuf>,
@@ -40,7 +40,7 @@ pub struct Demo {
 
 impl Demo {
     /// Runs the tour or one of its processes.
-    pub async fn run(&self, _common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, _common: &Common) -> Result<u8> {
         let folder = self.folder()?;
         match (&self.producer, &self.consumer) {
             (Some(release), _) => Box::pin(producer::run(&folder, release)).await?,

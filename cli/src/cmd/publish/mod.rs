@@ -97,7 +97,7 @@ const COMMON_OPTIONS: &[&str] = &[
 )]
 // The flags are independent of each other.
 #[allow(clippy::struct_excessive_bools)]
-pub struct Publish {
+pub(crate) struct Publish {
     /// The dataset, which is created if it does not exist
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -229,7 +229,7 @@ fn typed_path() -> impl TypedValueParser<Value = TypedPath> {
 
 impl Publish {
     /// Infers or extends the schema and publishes the files.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         if self.stored_types {
             return Box::pin(self.print_stored_types(common)).await;
         }

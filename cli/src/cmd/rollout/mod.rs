@@ -26,7 +26,7 @@ pub(super) use plan::StagingArgs;
   hollowcast rollout run ./data/airports
   hollowcast rollout status ./data/airports
   hollowcast rollout back ./data/airports --message 'wrong runways'")]
-pub struct RolloutVerb {
+pub(crate) struct RolloutVerb {
     #[command(subcommand)]
     action: Action,
 }
@@ -56,7 +56,7 @@ enum Action {
 
 impl RolloutVerb {
     /// Runs the subcommand.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         match &self.action {
             Action::Policy(verb) => verb.run(common).await,
             Action::Start(verb) => verb.run(common).await,
@@ -72,7 +72,7 @@ impl RolloutVerb {
 
     /// Returns whether the command runs until it is interrupted.
     #[must_use]
-    pub fn follows(&self) -> bool {
+    pub(crate) fn follows(&self) -> bool {
         matches!(&self.action, Action::Run(run) if !run.until_done)
     }
 }

@@ -39,7 +39,7 @@ use row::{COLUMNS, Marks, OPTIONAL, Row};
 #[command(after_help = "Examples:
   hollowcast versions ./data/airports
   hollowcast versions ./data/airports --limit 1 --json")]
-pub struct Versions {
+pub(crate) struct Versions {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
@@ -50,7 +50,7 @@ pub struct Versions {
 
 impl Versions {
     /// Prints the list.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let length = Listing::length(self.limit, common.json);
         let begun = Chain::despite_retention(&dataset, |chain| begin(chain, length));

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 pub const DEFAULT_RING: &str = "";
 
 /// Returns the name of a reason in JSON.
-pub fn reason_name(reason: HoldReason) -> &'static str {
+fn reason_name(reason: HoldReason) -> &'static str {
     match reason {
         HoldReason::Pinned => "pinned",
         HoldReason::HeldBack => "held back",

@@ -90,7 +90,7 @@ pub fn pin_advice(entry: &LogEntry, url: &str) -> Option<String> {
 }
 
 /// Returns the plan of the version that waits behind `rollout`.
-pub fn next_plan<'e>(entry: &'e LogEntry, rollout: &'e Rollout) -> &'e Plan {
+pub(super) fn next_plan<'e>(entry: &'e LogEntry, rollout: &'e Rollout) -> &'e Plan {
     entry.policy.as_ref().unwrap_or(&rollout.plan)
 }
 
