@@ -39,9 +39,6 @@ pub(crate) mod warning;
 
 pub use condition::{Condition, Operator, conditions_and_words};
 pub(crate) use containing::Ends;
-pub(crate) use containing::address_fields;
 pub use error::FilterError;
 pub use query::{Found, Query};
 pub use selection::Selection;
-pub(crate) use spelling::is_connective;
-pub(crate) use warning::{containing_warning, warning, warnings};

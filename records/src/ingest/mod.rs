@@ -17,7 +17,7 @@ mod archive;
 mod chunk_cache;
 mod chunks;
 #[cfg(feature = "columnar")]
-pub mod columnar;
+pub(crate) mod columnar;
 mod date_pattern;
 pub(crate) mod encode;
 mod encoding;
@@ -46,8 +46,6 @@ mod tests;
 pub(crate) use self::parquet::with_leaves;
 pub(crate) use chunk_cache::ChunkCache;
 pub(crate) use date_pattern::DatePattern;
-#[cfg(feature = "columnar")]
-pub(crate) use encode::BatchEncoder;
 pub(crate) use encode::{
     Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver, deliver_distinct,
 };
@@ -55,7 +53,6 @@ pub use encode::{Duplicates, EncodeOptions, KeyedEncoder, Order, encode, encode_
 pub use encoding::Encoding;
 pub use error::{Fault, InputError, MissingFields};
 pub(crate) use fills::Fill;
-pub(crate) use folders::{FileSearch, Listing};
 pub use format::Format;
 pub(crate) use headings::{IDENTIFIERS, has_word};
 pub(crate) use json_nulls::null_words;
@@ -72,9 +69,6 @@ pub use source::Source;
 pub use table::{Delimiter, TextOptions};
 pub(crate) use table::{
     Expected, Layout, Remarks, first_rows, has_two_readings, is_null_word, plain_duration,
-};
-pub(crate) use {
-    encode::ObjectEncoder, encode::encode_with_note, encode::number_bits, observe::ObjectObserver,
 };
 
 /// Receives the number of bytes that were read from a file since the last call. Compressed files count in their compressed size.

@@ -1,6 +1,6 @@
 //! The HTTP server of both services.
 //!
-//! [`Server`] accepts connections and ends them. [`Guard`] puts a router behind a token and limits. [`operations`] is for monitoring, which must
+//! [`Server`] accepts connections and ends them. `Guard` puts a router behind a token and limits. [`operations`] is for monitoring, which must
 //! work under load and needs no token.
 
 mod grant;

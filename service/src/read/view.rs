@@ -145,7 +145,7 @@ impl View {
         Ok(ParsedKeys { bytes, places })
     }
 
-    /// Returns, for each key, a function that does what [`View::print_record`] does. The records are looked up together, which is faster.
+    /// Returns, for each key, a function that does what `print_record` does. The records are looked up together, which is faster.
     pub(crate) fn record_printers(
         &self,
         type_name: &str,

@@ -11,7 +11,7 @@ use arrow_array::{
 use arrow_buffer::{ArrowNativeType, NullBuffer, ScalarBuffer, ToByteSlice, i256};
 use arrow_schema::DataType;
 
-use super::{Heading, Kind, Stored};
+use super::{Heading, Kind};
 
 const MILLISECONDS_PER_DAY: i64 = 86_400_000;
 
@@ -187,4 +187,21 @@ impl<'a> Values<'a> {
 fn numbers<N: ArrowNativeType>(array: &dyn Array) -> ScalarBuffer<N> {
     let data = array.to_data();
     ScalarBuffer::new(data.buffers()[0].clone(), data.offset(), data.len())
+}
+
+/// A value as it is stored.
+#[derive(Clone, Copy)]
+pub(super) enum Stored<B> {
+    Bool(bool),
+    Integer(i128),
+    Float32(f32),
+    Float64(f64),
+    Bytes(B),
+}
+
+impl<B> Stored<B> {
+    /// Converts an integer of any width.
+    fn integer(value: impl Into<i128>) -> Self {
+        Self::Integer(value.into())
+    }
 }

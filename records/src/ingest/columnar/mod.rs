@@ -14,6 +14,7 @@ mod table;
 mod value;
 
 pub(super) use column::Column;
+use column::Stored;
 pub(super) use heading::{Heading, Kind};
 #[cfg(feature = "parquet")]
 pub(super) use heading::{leaves, repeated, unsupported};
