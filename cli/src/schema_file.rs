@@ -1,3 +1,3 @@
 //! Reads schema files: Cap'n Proto text, or the output of `capnp compile -o-`.
 
-pub(crate) use hollowcast_cli_common::schema_file::{SchemaFileError, read_schema};
+pub(crate) use hollowcast_cli_common::schema_file::read_schema;

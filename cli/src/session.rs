@@ -63,12 +63,7 @@ impl Session {
         Ok(chain)
     }
 
-    /// Loads `version`, or the newest version for `None`, with a message if consumers are held at another one.
-    pub(crate) async fn load(&self, version: Option<u64>) -> Result<Loaded> {
-        self.load_named(version.map(|number| VersionName::Number(Version(number)))).await
-    }
-
-    /// Runs [`Session::load`] for any name of a version.
+    /// Loads the version `name`, or the newest version for `None`, with a message if consumers are held at another one.
     pub(crate) async fn load_named(&self, name: Option<VersionName>) -> Result<Loaded> {
         let chain = self.chain().await?;
         if name.is_none() {

@@ -178,7 +178,7 @@ async fn only_requests_with_the_token_are_answered() {
 #[tokio::test(flavor = "multi_thread")]
 async fn requests_have_limits() {
     let service = Service::start(|configuration, _| {
-        configuration.http.server.max_request_bytes = 1000.try_into().unwrap()
+        configuration.http.server.max_request_bytes = 1000.try_into().unwrap();
     })
     .await;
     assert_eq!(service.post("/api/movies/Movie", &format!("[{}1]", "1,".repeat(600))).await.0, 413);

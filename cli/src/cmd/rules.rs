@@ -5,7 +5,6 @@ use std::sync::Arc;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::{Message, escaped};
-use hollowcast::format::Manifest;
 use hollowcast::identity::user_and_host;
 use hollowcast::loader::Chain;
 use hollowcast::producer::{CycleOptions, Scope, Writer};

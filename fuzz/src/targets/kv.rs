@@ -13,7 +13,7 @@ use hollowcast_kv_client::{
     Channels, Client, DEFAULT_NAMESPACE, Level, Namespace, Operation, Options, SLOTS, Topology,
 };
 use hollowcast_kv_datasets::{NamespaceRules, typed_namespace};
-use hollowcast_kv_node::{Access, DryRun, Node, Schemas, Settings};
+use hollowcast_kv_node::{Access, DryRun, Node, Schemas, Settings, Tuning};
 use prost::Message;
 use tokio_util::sync::CancellationToken;
 
@@ -112,6 +112,7 @@ async fn cluster(folder: &Path) -> Result<Client> {
         cache_bytes: 1 << 20,
         min_free_bytes: 0,
         copy_rate: 1 << 30,
+        tuning: Tuning::default(),
         channels: Channels::default(),
         access: Access::default(),
         schemas: Arc::new(Rules::default()),

@@ -13,8 +13,7 @@ use prometheus::{Histogram, HistogramVec, IntCounter, IntCounterVec};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use super::{ErrorAnswer, HttpConfiguration, Reloader, Token};
-use crate::configuration::ConfigurationError;
+use super::{ErrorAnswer, HttpConfiguration, Token};
 use crate::metrics::Metrics;
 
 /// Applies the token and the limits of a configuration to requests, and counts them.
@@ -37,19 +36,8 @@ pub(crate) struct RequestCounter {
 }
 
 impl Guard {
-    /// Reads the token and registers the metrics of requests.
-    ///
-    /// # Errors
-    /// The token cannot be read.
-    pub(crate) fn new(
-        configuration: &HttpConfiguration,
-        metrics: &Metrics,
-    ) -> Result<Self, ConfigurationError> {
-        let token = Token::open(configuration, None, &Reloader::new(metrics))?;
-        Ok(Self::with_token(configuration, metrics, token))
-    }
-
-    pub(crate) fn with_token(configuration: &HttpConfiguration, metrics: &Metrics, token: Token) -> Self {
+    /// Registers the metrics of requests.
+    pub(crate) fn new(configuration: &HttpConfiguration, metrics: &Metrics, token: Token) -> Self {
         let limit = configuration.max_concurrent_requests.get() as usize;
         Self {
             token,

@@ -28,7 +28,7 @@ use utoipa::ToSchema;
 
 use crate::configuration::{ConfigurationError, Secret, TOKEN_VARIABLE, optional, time_limit};
 pub(crate) use grant::{Grant, Right};
-pub(crate) use guard::{Guard, RequestCounter};
+pub(crate) use guard::Guard;
 pub use hollowcast_runtime::http::{Server, Shortcut, monitor, operations};
 pub(crate) use hosts::Hosts;
 pub(crate) use reload::Reloader;

@@ -39,17 +39,13 @@ impl Token {
         Ok(Self { single: has_single.then_some(single), named: named.transpose()? })
     }
 
-    /// Returns whether a request has the token: as a bearer token, or as the password of any user, which browsers ask for.
-    #[must_use]
-    pub(crate) fn admits(&self, headers: &HeaderMap) -> bool {
-        self.grant(headers).is_some()
-    }
-
     pub(crate) fn is_needed(&self) -> bool {
         self.single.is_some() || self.named.is_some()
     }
 
     /// Returns the rights of a request; `None` if it has no valid token. A token that is in both files has the rights of its name.
+    ///
+    /// A token comes as a bearer token, or as the password of any user, which browsers ask for.
     pub(crate) fn grant(&self, headers: &HeaderMap) -> Option<Grant> {
         if !self.is_needed() {
             return Some(Grant::Anybody);

@@ -205,12 +205,8 @@ impl View {
     }
 
     /// Returns the schema. Sizes are measured in the background after the first call; until then, they are absent or those of an earlier version.
-    #[must_use]
-    pub(crate) fn schema(&self) -> SchemaAnswer {
-        schema::answer(&self.version)
-    }
-
-    /// As [`View::schema`], but fails if the records of a partial type cannot be counted, because the version allows too few parts.
+    ///
+    /// Fails if the records of a partial type cannot be counted, because the version allows too few parts.
     pub(crate) fn counted_schema(&self) -> Result<SchemaAnswer, ReadError> {
         let types = self.version.state.schema().types();
         types.iter().try_for_each(|record_type| self.version.find(&record_type.name).map(drop))?;

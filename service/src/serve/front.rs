@@ -30,7 +30,7 @@ pub(super) async fn answer(
     let access = &settings.http.access;
     let (reloader, dropped) = (Reloader::new(metrics), AccessLog::dropped(metrics));
     let token = Token::open(&settings.http.server, access.tokens_file.clone(), &reloader)?;
-    let guard = Guard::with_token(&settings.http.server, metrics, token.clone());
+    let guard = Guard::new(&settings.http.server, metrics, token.clone());
     let mut shortcut = api::shortcut(datasets.clone(), &guard);
     let (mut router, mut monitored) = routers(datasets, settings, metrics, &guard, shutdown);
     if let Some(hosts) = Hosts::new(&access.hosts)? {

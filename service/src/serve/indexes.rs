@@ -1,6 +1,6 @@
 //! The indexes in the configuration of the read service.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 
 use hollowcast::state::DeclaredIndex;
 use serde::Deserialize;

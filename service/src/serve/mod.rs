@@ -94,7 +94,7 @@ pub async fn answer(
 mod tests {
     use super::*;
     use crate::configuration::Configuration;
-    use crate::http::Guard;
+    use crate::http::{Guard, Reloader, Token};
     use crate::metrics::assert_documented;
 
     #[test]
@@ -103,7 +103,8 @@ mod tests {
         let configuration = ServeSettings::load(None).unwrap();
         let _ = (Gauges::new(&metrics), refreshes::listeners(&metrics));
         let _ = command::listeners(String::new(), EXEC_TIMEOUT, &metrics);
-        let _ = Guard::new(&configuration.http.server, &metrics).unwrap();
+        let token = Token::open(&configuration.http.server, None, &Reloader::new(&metrics)).unwrap();
+        let _ = Guard::new(&configuration.http.server, &metrics, token);
         let _ = access_log::AccessLog::dropped(&metrics);
         assert_documented("Read service", &metrics);
     }

@@ -23,8 +23,7 @@ proptest! {
         let items = if is_keyed { json!(keyed) } else { json!(expected) };
         let document = json!({"a": texts, "in": {"count": 1.5, "items": items}, "items": [texts]});
         let text = if is_pretty { format!("{document:#}") } else { document.to_string() }.into_bytes();
-        let mut options = TextOptions::default();
-        options.records = Some("in.items".to_owned());
+        let options = TextOptions { records: Some("in.items".to_owned()), ..TextOptions::default() };
         let source = |text: &[u8]| source_of(Format::Json, text).with_options(&options).in_chunks_of(chunk_bytes);
         let schema = inferred(&observed(source(&text)).unwrap(), &["key"], None).schema;
         let lines = encoded(source(&text), &schema).unwrap();
