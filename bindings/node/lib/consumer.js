@@ -5,7 +5,7 @@ const { addon, onEvent } = require("./addon.js");
 const { leaveOnSignal } = require("./ending.js");
 const { HollowcastError, errorOf, textOf } = require("./error.js");
 const { Held, collect } = require("./held.js");
-const { pinRequest, positionRequest, refreshOptions, refreshRequest, settingsOf } = require("./options.js");
+const { pinRequest, positionRequest, refreshRequest, settingsOf } = require("./options.js");
 const { Requests, keepAlive } = require("./requests.js");
 const { checkShape, fieldNames, nameOf } = require("./shape.js");
 const { forwardWarning } = require("./search.js");
@@ -114,9 +114,8 @@ class Consumer extends EventEmitter {
     return live.field;
   }
 
-  /** @param {import("../index.js").RefreshOptions} [argument] */
-  async refresh(argument) {
-    const options = refreshOptions(argument);
+  /** @param {import("../index.js").RefreshOptions} options */
+  async refresh(options = {}) {
     return this.#request(refreshRequest(options), options.signal);
   }
 

@@ -92,29 +92,14 @@ function isReverse(options) {
   return options?.reverse === true;
 }
 
-let hasWarnedOfRefreshArgument = false;
-
-/**
- * As a callback, `refresh` gets arguments that are not meant for it, such as an event or a message. Such an argument
- * must not stop the refresh, but it causes a warning if it could be a mistaken timeout.
- * @param {unknown} argument
- * @returns {import("../index.js").RefreshOptions}
- */
-function refreshOptions(argument) {
-  const isObject = typeof argument === "object" && argument !== null;
-  const names = isObject && (argument.constructor?.name ?? "Object") === "Object" ? Object.keys(argument) : [];
-  if (names.includes("timeout") || names.includes("signal")) return /** @type {object} */ (argument);
-  const isSuspect = names.length > 0 || typeof argument === "number" || argument instanceof AbortSignal;
-  if (isSuspect && !hasWarnedOfRefreshArgument) {
-    hasWarnedOfRefreshArgument = true;
-    const advice = "to limit the wait, pass an object such as { timeout: 1000 } or { signal }";
-    process.emitWarning(`refresh ignores its argument; ${advice}`, "HollowcastWarning");
-  }
-  return {};
-}
-
 /** @param {import("../index.js").RefreshOptions} options */
 function refreshRequest(options) {
+  // A signal or an event has no keys that `check` would refuse.
+  if (typeof options !== "object" || options === null || (options.constructor?.name ?? "Object") !== "Object") {
+    throw new TypeError(
+      "the options of refresh must be an object such as { timeout: 1000 } or { signal }; as a listener, use () => consumer.refresh()",
+    );
+  }
   check(options, { timeout: MILLISECONDS, signal: RULES.signal });
   return { do: "refresh", timeout: finite(options.timeout ?? Infinity) };
 }
@@ -193,4 +178,4 @@ function settingsOf(url, options) {
   };
 }
 
-module.exports = { isReverse, pinRequest, positionRequest, refreshOptions, refreshRequest, settingsOf };
+module.exports = { isReverse, pinRequest, positionRequest, refreshRequest, settingsOf };

@@ -20,7 +20,7 @@ await consumer.close();
 
 async function answer({ do: verb, type, index, version, keys, values, to, backward }) {
   if (["refresh", "pin", "unpin"].includes(verb)) {
-    const state = await consumer[verb](version);
+    const state = await consumer[verb](verb === "pin" ? version : undefined);
     return JSON.stringify({ version: state.version, types: state.types });
   }
   if (verb === "packing") return JSON.stringify(consumer.packing() ?? null);

@@ -34,21 +34,11 @@ test("bad options of refresh are refused", async (t) => {
   }
 });
 
-test("as a callback, refresh ignores its argument, and warns once if that could be a timeout", async (t) => {
+test("refresh refuses an argument that is not its options", async (t) => {
   const consumer = await (await movies(new Dataset(t), "one")).open();
-  const warnings = [];
-  const listener = ({ message }) => message.startsWith("refresh ignores") && warnings.push(message);
-  process.on("warning", listener);
-  t.after(() => process.off("warning", listener));
-  class Request {
-    timeout = "never";
+  for (const argument of [null, 1000, "SIGHUP", new Event("change"), AbortSignal.abort()]) {
+    await assert.rejects(consumer.refresh(argument), { name: "TypeError", message: /use \(\) => consumer\.refresh\(\)/ });
   }
-  for (const argument of [null, {}, "SIGHUP", new Event("change"), new Request()]) {
-    assert.equal((await consumer.refresh(argument)).version, 1);
-  }
-  assert.deepEqual(warnings, []);
-  for (const argument of [1000, { dataset: "movies" }, AbortSignal.abort()]) {
-    assert.equal((await consumer.refresh(argument)).version, 1);
-  }
-  assert.equal(warnings.length, 1);
+  await assert.rejects(consumer.refresh({ dataset: "movies" }), { name: "TypeError", message: /no option dataset/ });
+  for (const options of [undefined, {}, Object.create(null)]) assert.equal((await consumer.refresh(options)).version, 1);
 });
