@@ -139,7 +139,7 @@ producer:
   #    type: Airport
   #    key: [icao]
   #  parts: 64
-  #  packed_snapshots: false   # for programs older than 0.2.2; a new dataset is packed otherwise
+  #  packed_snapshots: false   # a new dataset is packed otherwise
   #  rollout: { plan: "canary:10m,10%:20m,100%" }
 
   # Memory: the dataset, mapped, the changes of a version, and some for each thread.

@@ -122,7 +122,7 @@ def publish(
         parts: Into how many parts consumers may split a type, a power of two up to 64. The dataset keeps the
             choice, and begins with 1.
         packed_snapshots: Whether snapshots have packed rows, with which hosts start sooner and need less memory.
-            The dataset keeps the choice, and begins with `True`. Release 0.2.1 and older need `False`.
+            The dataset keeps the choice, and begins with `True`.
         columns: Types of fields instead of those of the frame: `{"price": "Float64", "zip": "Text"}`.
             Logical types such as `"timestamp"`, `"decimal(9,2)"`, `"map"` and `"json"` are remembered.
         fill: Fields that take their values from columns of other names: `{"price": "net"}` after the source

@@ -118,16 +118,14 @@ def test_the_option_prevails_over_the_variable(disk, monkeypatch):
         packs(packed="false")
 
 
-@pytest.mark.filterwarnings("error")
-def test_a_new_dataset_is_packed_without_a_warning():
+def test_a_new_dataset_is_packed():
     hollowcast.publish("new", ITEMS[:9], key="id")
     with hollowcast.open("new", state_dir="state") as consumer:
         assert (consumer.packing, consumer["New"]["item 7"]) == ("packed", ITEMS[7])
 
 
 def test_a_packed_snapshot_is_served_packed_unless_the_program_chooses(disk):
-    with pytest.warns(match="upgrade all consumers, agents, mirrors and writers first"):
-        assert hollowcast.publish("items", ITEMS, packed_snapshots=True).version == 2
+    assert hollowcast.publish("items", ITEMS, packed_snapshots=True).version == 2
     with hollowcast.open("items", state_dir=f"{disk}/new", indexes=INDEXES) as consumer:
         assert consumer.packing == "packed"
         look_up(consumer)

@@ -1,5 +1,5 @@
 url: az://data/airports
-image: acme.azurecr.io/hollowcast:0.1.0
+image: acme.azurecr.io/hollowcast:1
 env:
   - { name: AZURE_STORAGE_ACCOUNT_NAME, value: acmedata }
   - { name: HOLLOWCAST_FLEET, value: "az://reports" }

@@ -1,5 +1,5 @@
 url: https://cache.example.com/airports
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1
 env:
   - { name: HOLLOWCAST_FLEET, value: "s3://acme-reports" }
 reader:

@@ -1,5 +1,5 @@
 url: s3://acme-data/shop
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1
 producer:
   enabled: true
   # Has the keys KAFKA_REGISTRY_USER and KAFKA_REGISTRY_PASSWORD.

@@ -1,4 +1,4 @@
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1
 reader: { enabled: false }
 kv:
   enabled: true

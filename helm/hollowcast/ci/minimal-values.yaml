@@ -1,2 +1,2 @@
 url: s3://acme-data/airports
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1

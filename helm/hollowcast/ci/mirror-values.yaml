@@ -1,5 +1,5 @@
 url: s3://acme-west/airports
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1
 trustConfigMap: hollowcast-trust
 env:
   - { name: AWS_REGION, value: us-west-2 }

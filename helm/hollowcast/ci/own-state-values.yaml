@@ -1,6 +1,6 @@
 # State directories with sizes of their own, packed rows, and readers that start although a dataset is damaged.
 url: s3://acme-data/reference/*
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1
 reader:
   packed: true
   state:

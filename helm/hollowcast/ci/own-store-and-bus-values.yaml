@@ -1,5 +1,5 @@
 url: s3://data/airports
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1
 bus: tls://nats.example.com?ca=/etc/nats/ca.pem
 env:
   - { name: AWS_ENDPOINT_URL, value: "https://minio.example.com:9000" }

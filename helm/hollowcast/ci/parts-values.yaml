@@ -1,5 +1,5 @@
 url: s3://acme-data/shop
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1
 reader:
   kind: StatefulSet
   replicas: 2

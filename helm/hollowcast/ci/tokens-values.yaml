@@ -1,4 +1,4 @@
 url: s3://acme-data/reference/*
-image: registry.example.com/hollowcast:0.1.0
+image: registry.example.com/hollowcast:1
 reader:
   tokensSecret: reader-tokens

@@ -21,7 +21,7 @@
 {{- if and (eq .role "reader" "producer" "feed" "agent") (not (.settings.config.state).limit) }}
 {{- $size := include "hollowcast.bytes" (((.settings.state).emptyDir).sizeLimit | default 0 | toString) }}
 {{- if ne $size "0" }}
-# An emptyDir never reports a full disk: the kubelet evicts the pod instead. Unlike a flag, a variable does not stop an older image.
+# An emptyDir never reports a full disk: the kubelet evicts the pod instead.
 - { name: HOLLOWCAST_STATE_LIMIT, value: "{{ $size }}" }
 {{- end }}
 {{- end }}

@@ -1,4 +1,4 @@
 hollowcast:
   url: s3://acme-data/airports
-  image: registry.example.com/hollowcast:0.1.0
+  image: registry.example.com/hollowcast:1
   reader: { enabled: false }
