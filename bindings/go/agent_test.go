@@ -79,14 +79,14 @@ func TestAChildHasTheDirectoryOfItsConsumer(t *testing.T) {
 	}
 }
 
-func TestAnAgentThatCannotBeShared(t *testing.T) {
+func TestAChildThatIsSilentFromTheStartIsReplaced(t *testing.T) {
 	h := oneItem(t)
-	agent, ids := noted(h, `read -r first; [ "$first" = "hello 1" ] || { echo error invalid old; exit; }
-		{ echo "$first"; cat; } | "$HOLLOWCAST_PROGRAM" "$@"; exit`)
-	for range 2 {
-		equal(t, h.open(agent, hollowcast.OnFailure(func(err error) { t.Error(err) })).State().Version(), 1)
-	}
-	equal(t, len(ids()), 4)
+	agent, ids := noted(h, `mkdir "$0.once" 2>&- && exec sleep 600`)
+	failures := make(chan error, 100)
+	consumer := h.open(agent, hollowcast.Tick(150*time.Millisecond), hollowcast.OnFailure(func(err error) { failures <- err }))
+	contains(t, <-failures, "has not answered")
+	equal(t, consumer.State().Version(), 1)
+	equal(t, isRunning(ids()[0]), false)
 }
 
 func TestAFrozenChildIsReportedAndReplaced(t *testing.T) {
@@ -312,13 +312,11 @@ func TestManyOldMappingsAreCollectedForTheProcess(t *testing.T) {
 	until(t, "a collection", func() bool { return puppets[0].consumer.Status().MappedBytes == size })
 }
 
-func TestASilentSidecarIsLeftOnlyIfItKnowsPings(t *testing.T) {
+func TestASilentSidecarIsLeft(t *testing.T) {
 	const tick = 50 * time.Millisecond
 	p := newPuppet(t, hollowcast.Tick(tick))
 	p.say("metrics\nfamily hollowcast_refresh_failing gauge a%0Ab\nsample hollowcast_refresh_failing 0 dataset %22a%5C\nend\n", "")
-	time.Sleep(25 * tick)
-	equal(t, p.consumer.Status().Err, nil)
-	p.say("pong\n", "detach")
+	p.say("", "detach")
 	p.accept()
 	var text strings.Builder
 	equal(t, hollowcast.WriteMetrics(&text, p.consumer), nil)

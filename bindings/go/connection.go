@@ -37,8 +37,7 @@ type connection struct {
 	// waits has the requests whose results come in any order.
 	waits waits
 	// silence counts the ticks since the last line.
-	silence          atomic.Int32
-	hasLine, hasPong atomic.Bool
+	silence atomic.Int32
 	// arrived wakes the follower, and ended is closed when the agent is no longer needed.
 	arrived, ended chan struct{}
 
@@ -80,10 +79,9 @@ func (c *connection) finish(err error) {
 // receive takes a line from the link.
 func (c *connection) receive(line lines.Line) {
 	c.silence.Store(0)
-	c.hasLine.Store(true)
 	switch verb := line[0]; {
 	case verb == "pong":
-		c.hasPong.Store(true)
+		// It has only to end the silence.
 	case verb == "close" && c.link.isShared:
 		// The last conversation waits for the end of the lines.
 		go c.end(errAgentLost)
@@ -122,9 +120,8 @@ func (c *connection) next() ([]lines.Line, error) {
 	}
 }
 
-// watch ends the conversation when the agent hangs or the consumer closes. An agent that has never answered a ping has
-// no deadline, unless it is silent from the start and takes the place of one that has failed.
-func (c *connection) watch(closing <-chan struct{}, tick time.Duration, isSuspect bool) {
+// watch ends the conversation when the agent hangs or the consumer closes.
+func (c *connection) watch(closing <-chan struct{}, tick time.Duration) {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	for ticks := 1; ; ticks++ {
@@ -139,7 +136,7 @@ func (c *connection) watch(closing <-chan struct{}, tick time.Duration, isSuspec
 		if ticks%ticksBetweenPings == 0 {
 			c.ping()
 		}
-		if c.silence.Add(1) <= ticksOfSilence || !c.answersPings() && (!isSuspect || c.hasLine.Load()) {
+		if c.silence.Add(1) <= ticksOfSilence {
 			continue
 		}
 		if c.link.folder == "" {
@@ -151,14 +148,10 @@ func (c *connection) watch(closing <-chan struct{}, tick time.Duration, isSuspec
 	}
 }
 
-func (c *connection) answersPings() bool { return c.hasPong.Load() || c.link.isMultiplexed.Load() }
-
-// ping spares an agent of release 0.1, which would keep the lines among its requests, and end after too many.
 func (c *connection) ping() {
-	if now := time.Now(); c.answersPings() {
-		c.link.askedAt.CompareAndSwap(nil, &now)
-		c.send("ping\n")
-	}
+	now := time.Now()
+	c.link.askedAt.CompareAndSwap(nil, &now)
+	c.send("ping\n")
 }
 
 // leave waits until the agent has left the fleet. The patience for one that hangs is shared by all its consumers.
@@ -167,7 +160,7 @@ func (c *connection) leave() {
 	c.send("leave\n")
 	for begun := time.Now(); !await(c.ended, 50*time.Millisecond); {
 		askedAt := c.link.askedAt.Load()
-		if time.Since(begun) > leavePatience || c.answersPings() && askedAt != nil && time.Since(*askedAt) > pongPatience {
+		if time.Since(begun) > leavePatience || askedAt != nil && time.Since(*askedAt) > pongPatience {
 			c.end(errAgentHangs)
 		}
 	}

@@ -42,13 +42,8 @@ func (f *follower) startsWithRecordedState() bool {
 func (f *follower) run() {
 	defer close(f.closed)
 	defer func() { process.show(f.State(), nil) }()
-	var err error
 	for {
-		// A child of any release answers its first line at once.
-		isSuspect := err == errAgentHangs || err != nil && f.options.socket == ""
-		if err = f.converse(true, isSuspect); err == errCannotShare && !f.isClosing() {
-			err = f.converse(false, false)
-		}
+		err := f.converse()
 		if f.isClosing() {
 			return
 		}
@@ -69,7 +64,7 @@ func (f *follower) run() {
 }
 
 // converse talks to one agent, and returns why that has ended.
-func (f *follower) converse(mayShare, isSuspect bool) error {
+func (f *follower) converse() error {
 	hello := f.options.hello
 	if state := f.State(); state != nil {
 		hello += lines.Format("have", state.content)
@@ -81,7 +76,7 @@ func (f *follower) converse(mayShare, isSuspect bool) error {
 		hello += lines.Format("pinned", strconv.FormatUint(version, 10))
 	}
 	connection := &connection{note: f.note, arrived: make(chan struct{}, 1), ended: make(chan struct{})}
-	start, err := connect(f.options, mayShare, connection, hello+"ping\nstart\n")
+	start, err := connect(f.options, connection, hello+"ping\nstart\n")
 	if err != nil {
 		return err
 	}
@@ -91,7 +86,7 @@ func (f *follower) converse(mayShare, isSuspect bool) error {
 			connection.send(f.complaint.line)
 		}
 	})
-	go connection.watch(f.closing, f.options.tick, isSuspect)
+	go connection.watch(f.closing, f.options.tick)
 	for {
 		message, err := connection.next()
 		if err != nil {
@@ -114,9 +109,8 @@ func (f *follower) converse(mayShare, isSuspect bool) error {
 
 // advised returns the error in a line of the agent, with the remedy in Go.
 func advised(line lines.Line) error {
-	text, code := line.Text(2), line.Word(3)
-	// Agents before release 0.2.2 send no code.
-	if code == "no-state-directory" || len(line) <= 3 && strings.Contains(text, "no default state directory") {
+	text := line.Text(2)
+	if line.Word(3) == "no-state-directory" {
 		text += "; in Go, pass the option StateDirectory, or set HOLLOWCAST_STATE_DIR"
 	}
 	return &failure{kinds[line.Word(1)], text}
@@ -127,7 +121,7 @@ func (c *Consumer) note(message []lines.Line) bool {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	switch line := message[0]; line[0] {
-	case "view", "done", "error", "awaited", "release", "warning", "reads-unfilled", "unwritten":
+	case "view", "done", "error", "awaited", "release", "warning", "reads-unfilled":
 		return false
 	case "failure":
 		c.status.Err = &failure{kinds[line.Word(1)], line.Text(2)}
@@ -161,8 +155,6 @@ func (f *follower) handle(connection *connection, message []lines.Line) {
 		slog.Warn("hollowcast: " + line.Text(1))
 	case "reads-unfilled":
 		f.fields.add(line)
-	case "unwritten":
-		f.fields.replace(line)
 	case "release":
 		process.release()
 		connection.send("released\n")
@@ -189,9 +181,7 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 		connection.send(lines.Format("failed", err.Error()))
 		return
 	}
-	if next.hasUnfilledLine {
-		f.fields.connect(connection)
-	}
+	f.fields.connect(connection)
 	isSame := old != nil && old.content == next.content
 	if !isSame && view[0].Word(4) != "known" {
 		if err := f.test(old, next); err != nil {

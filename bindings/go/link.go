@@ -2,7 +2,6 @@ package hollowcast
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -26,21 +25,16 @@ const (
 	endPatience = time.Second
 )
 
-var (
-	// errCannotShare is the end of a child that has only one conversation.
-	errCannotShare = errors.New("the agent is of release 0.1")
-	// errNoSocket may pass, since a sidecar can start later.
-	errNoSocket = &failure{ErrUnavailable, "the agent in HOLLOWCAST_AGENT does not answer"}
-)
+// errNoSocket may pass, since a sidecar can start later.
+var errNoSocket = &failure{ErrUnavailable, "the agent in HOLLOWCAST_AGENT does not answer"}
 
 // link is a socket or a child, with its conversations. Its own goroutines read and write, so that the program never
 // waits for the agent, nor one consumer for the listeners of another.
 type link struct {
 	// folder is the state directory of an agent on a socket; "" for a child.
-	folder   string
+	folder string
+	// isShared is true for a child, whose lines begin with the number of their conversation.
 	isShared bool
-	// isMultiplexed is set when the child has agreed to be shared.
-	isMultiplexed atomic.Bool
 	// askedAt is when the agent got the first ping that no line has followed, or nil.
 	askedAt *atomic.Pointer[time.Time]
 	// kill closes the socket, or ends the child.
@@ -65,19 +59,19 @@ var agents = struct {
 }{children: map[string]*link{}, askedAt: map[string]*atomic.Pointer[time.Time]{}}
 
 // connect begins a conversation with some lines, and returns the channel of their result.
-func connect(all *options, mayShare bool, conversation *connection, hello string) (<-chan error, error) {
+func connect(all *options, conversation *connection, hello string) (<-chan error, error) {
 	agents.Lock()
 	defer agents.Unlock()
 	// A child inherits the working directory and the variables, and both can change.
 	directory, _ := os.Getwd()
 	key := fmt.Sprintf("%q", [][]string{{all.program, all.stateDirectory, directory}, all.arguments, os.Environ()})
-	mayShare = mayShare && all.socket == ""
-	if child := agents.children[key]; mayShare && child != nil && child.add(conversation) {
+	isShared := all.socket == ""
+	if child := agents.children[key]; isShared && child != nil && child.add(conversation) {
 		// A higher number must not overtake this one, so the lock covers the first lines.
 		return conversation.request(hello), nil
 	}
 	l := &link{
-		isShared: mayShare, askedAt: &atomic.Pointer[time.Time]{}, conversations: map[string]*connection{},
+		isShared: isShared, askedAt: &atomic.Pointer[time.Time]{}, conversations: map[string]*connection{},
 		written: make(chan struct{}, 1), drained: make(chan struct{}),
 	}
 	open := l.startChild
@@ -88,7 +82,7 @@ func connect(all *options, mayShare bool, conversation *connection, hello string
 	if err != nil {
 		return nil, err
 	}
-	if mayShare {
+	if isShared {
 		agents.children[key] = l
 		l.send("multiplex 1\n")
 	}
@@ -235,11 +229,7 @@ func (l *link) read(input *bufio.Reader) {
 		}
 		l.askedAt.Store(nil)
 		prefix := ""
-		if l.isShared && line[0] == "error" {
-			l.fail(errCannotShare)
-			return
-		} else if l.isShared {
-			l.isMultiplexed.CompareAndSwap(false, line[0] == "multiplexed")
+		if l.isShared {
 			prefix, line = line[0]+" ", line[1:]
 		}
 		l.mutex.Lock()

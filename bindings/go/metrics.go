@@ -29,7 +29,7 @@ type Sample struct {
 // MetricsName sets the label "dataset" of the metrics. By default, it is the last part of the URL.
 func MetricsName(name string) Option { return func(all *options) { all.metricsName = name } }
 
-// Metrics returns the metrics of one or more consumers, and never waits for an agent. One of release 0.1 has none.
+// Metrics returns the metrics of one or more consumers, and never waits for an agent.
 //
 // Of samples with the same name and labels, it returns the first. [MetricsName] tells such consumers apart.
 func Metrics(consumers ...*Consumer) (metrics []Metric) {

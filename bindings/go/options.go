@@ -102,7 +102,7 @@ func Poll(interval time.Duration) Option {
 }
 
 // Pace sets the shortest time between two new versions. By default there is none. Pins, take-backs, waits for a
-// position and [Consumer.Refresh] are not paced. An agent of an earlier release ignores it.
+// position and [Consumer.Refresh] are not paced.
 func Pace(shortest time.Duration) Option {
 	return say("pace", strconv.FormatInt(max(shortest.Milliseconds(), 0), 10))
 }

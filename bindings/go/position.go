@@ -11,7 +11,7 @@ import (
 
 const (
 	defaultWait = time.Minute
-	// agentPatience is how much longer than its limit a wait may take. An older agent never answers.
+	// agentPatience is how much longer than its limit a wait may take.
 	agentPatience = 5 * time.Second
 )
 
@@ -41,7 +41,7 @@ func (c *Consumer) WaitForPosition(ctx context.Context, position string) (*State
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-time.After(limit + agentPatience):
-		return nil, &failure{ErrUnavailable, "the agent does not answer the wait for a position; it may be too old"}
+		return nil, &failure{ErrUnavailable, "the agent does not answer the wait for a position"}
 	}
 }
 

@@ -22,8 +22,6 @@ type State struct {
 	hasPackedRows bool
 	// unfilled has all fields that the version does not fill, and readsUnfilled those that the program had named.
 	unfilled, readsUnfilled []string
-	// hasUnfilledLine is false with an agent of release 0.2.1, which sends neither.
-	hasUnfilledLine bool
 }
 
 // Version returns the number of the version.
@@ -33,7 +31,7 @@ func (s *State) Version() uint64 { return s.version }
 func (s *State) Tag(name string) string { return s.tags[name] }
 
 // UnfilledFields returns all fields that the producer of the version no longer writes, such as Item.price, sorted.
-// It is empty if the producer or the agent is too old to tell.
+// It is empty if the version was stored without a list of such fields.
 func (s *State) UnfilledFields() []string { return slices.Clone(s.unfilled) }
 
 // Types returns the names of all loaded types, sorted.

@@ -43,16 +43,16 @@ func (n *FieldNames) UnmarshalJSON(text []byte) error {
 
 // fieldWatch tells the agent which fields the program names, and logs those of them that a version does not fill.
 //
-// The agent decides which these are. The watch compares names itself only with an agent of release 0.2.1, and when a
-// name is new, so that the warning comes before the value.
+// The agent decides which these are. The watch compares names itself only when a name is new, so that the warning
+// comes before the value.
 type fieldWatch struct {
 	mutex sync.Mutex
 	// named has the line `reads` for each name such as Item.price.
 	named map[string]string
-	// agent gets these lines. It is nil until a view shows that the agent knows them.
+	// agent gets these lines. It is nil until the first view.
 	agent *connection
-	// shown is the version of the state. version is the one that listed and unfilled belong to.
-	shown, version uint64
+	// version is that of the state, to which listed and unfilled belong.
+	version uint64
 	// listed has all fields that the version does not fill, and unfilled the named ones.
 	listed, unfilled map[string]bool
 }
@@ -75,14 +75,14 @@ func (w *fieldWatch) name(structName, field, spelling string) {
 		if w.agent != nil {
 			w.agent.send(w.named[name])
 		}
-		if w.listed[name] && w.version == w.shown {
+		if w.listed[name] {
 			return []string{name}
 		}
 		return nil
 	})
 }
 
-// connect sends all names to an agent that knows them, unless it has them.
+// connect sends all names to an agent, unless it has them.
 func (w *fieldWatch) connect(agent *connection) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
@@ -97,12 +97,10 @@ func (w *fieldWatch) connect(agent *connection) {
 // show takes the state that the program is about to see.
 func (w *fieldWatch) show(state *State, isSame bool) {
 	w.change(func() []string {
-		if w.shown = state.version; !state.hasUnfilledLine {
-			return nil
-		}
 		w.version, w.listed = state.version, setOf(state.unfilled)
 		if !isSame {
-			w.keepOnly(state.readsUnfilled)
+			kept := setOf(state.readsUnfilled)
+			maps.DeleteFunc(w.unfilled, func(name string, _ bool) bool { return !kept[name] })
 		}
 		return state.readsUnfilled
 	})
@@ -118,33 +116,11 @@ func (w *fieldWatch) add(line lines.Line) {
 	})
 }
 
-// replace takes the line `unwritten` of an agent of release 0.2.1.
-func (w *fieldWatch) replace(line lines.Line) {
-	var byType map[string][]string
-	// A line without a list means that all fields are filled.
-	_ = json.Unmarshal([]byte(line.Text(2)), &byType)
-	names := slices.Concat(slices.Collect(maps.Values(byType))...)
-	w.change(func() []string {
-		w.version, w.listed = line.Number(1), setOf(names)
-		names = slices.DeleteFunc(names, func(name string) bool { return w.named[name] == "" })
-		w.keepOnly(names)
-		return names
-	})
-}
-
 // names returns the named fields that the shown version does not fill.
 func (w *fieldWatch) names() FieldNames {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	if w.version != w.shown {
-		return FieldNames{}
-	}
 	return FieldNames{strings.Join(slices.Sorted(maps.Keys(w.unfilled)), "\x00")}
-}
-
-func (w *fieldWatch) keepOnly(names []string) {
-	kept := setOf(names)
-	maps.DeleteFunc(w.unfilled, func(name string, _ bool) bool { return !kept[name] })
 }
 
 // change calls a function under the lock, and adds the unfilled fields that it returns. It logs the new ones after the

@@ -68,18 +68,6 @@ func TestGeneratedCodeNamesItsFieldsUnlessTheyWereUnfilled(t *testing.T) {
 	equal(t, unfilled(consumer), "Item.quota, Item.rank")
 }
 
-func TestTheLineOfAnOlderAgentFillsTheStatus(t *testing.T) {
-	h := grown(t)
-	h.run("rollback", "1")
-	// Such an agent skips this option, and sends the line `unwritten`.
-	agent, _ := noted(h, `while read -r line; do case $line in *"knows unfilled") ;; *) echo "$line" ;; esac; done |
-		"$HOLLOWCAST_PROGRAM" "$@"; exit`)
-	consumer := h.open(agent, hollowcast.Require("Item", map[string]string{"quota": "Int64"}))
-	equal(t, unfilled(consumer), "Item.quota")
-	equal(t, consumer.Pin(t.Context(), 2), nil)
-	equal(t, unfilled(consumer), "")
-}
-
 func TestAnotherKeyIsRefusedAlsoByTheNextAgent(t *testing.T) {
 	h := grown(t)
 	agent, ids := noted(h, "")

@@ -51,7 +51,7 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 		case "tag":
 			v.state.tags[line.Text(1)] = line.Text(2)
 		case "unfilled":
-			v.state.unfilled, v.state.hasUnfilledLine = texts(line.From(1)), true
+			v.state.unfilled = texts(line.From(1))
 		case "reads-unfilled":
 			v.state.readsUnfilled = texts(line.From(2))
 		case "folding":

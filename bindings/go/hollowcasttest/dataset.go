@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -126,12 +125,8 @@ func (d *Dataset) isAsExpected() bool {
 // declarations writes the expected schema to a file, and returns its path.
 func (d *Dataset) declarations() string {
 	d.test.Helper()
-	path, text := d.URL+".declarations", d.expected.String()
-	// Code of earlier generators lacks the enumerants, and would refuse a text in their place.
-	if !strings.Contains(text, "\nenum ") {
-		text = regexp.MustCompile(`(?m)^field \S+ \S*Enum\(.*`).ReplaceAllString(text, "")
-	}
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+	path := d.URL + ".declarations"
+	if err := os.WriteFile(path, []byte(d.expected.String()), 0o600); err != nil {
 		d.test.Fatal(err)
 	}
 	return path

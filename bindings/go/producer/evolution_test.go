@@ -1,8 +1,6 @@
 package producer_test
 
 import (
-	"errors"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -49,19 +47,5 @@ field Floor Int64 required`)
 		url := hollowcasttest.New(t).Produce(like, holding(before{address{1, 2}, address{3, 4}})).URL
 		_, err := publish(t, url, like, holding(after{address{1, 2}, short{4}}))
 		fails(t, err, hollowcast.ErrInvalid, "Address.Zip would read as 0")
-	}
-}
-
-func TestALostFieldIsRecognisedByItsJSONOrByTheTextOfAnOldProgram(t *testing.T) {
-	for _, answer := range []string{
-		`echo '{"outcome":"refused","code":"lost-fields","findings":[{"check":"lost fields","message":"other words"}]}'`,
-		`echo 'error: the producer no longer writes some fields: Holder.Value' >&2`,
-	} {
-		program := filepath.Join(t.TempDir(), "hollowcast")
-		equal(t, os.WriteFile(program, []byte("#!/bin/sh\n"+answer+"\nexit 3\n"), 0o700), nil)
-		t.Setenv("HOLLOWCAST_PROGRAM", program)
-		_, err := publish(t, "unused", holding(1))
-		var refused *producer.RefusedError
-		equal(t, errors.As(err, &refused) && refused.Findings[0].Check == "lost fields", true)
 	}
 }

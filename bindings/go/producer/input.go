@@ -90,10 +90,8 @@ func (c *cycle) write(ctx context.Context) error {
 			return err
 		}
 	}
-	expected, err := c.expectedLines()
-	if err != nil {
-		return err
-	}
+	// The declarations of Like come first, with marks on the fields that no struct writes.
+	expected := c.like.withUnwritten(c.expected.String() + "\n")
 	file, err := c.newFile("--declare=", "schema")
 	if err == nil {
 		_, err = file.WriteString(expected + declarations)
@@ -104,19 +102,6 @@ func (c *cycle) write(ctx context.Context) error {
 		err = errors.Join(err, other)
 	}
 	return err
-}
-
-// expectedLines returns the declarations of [Like], in which the fields that no struct writes are marked.
-func (c *cycle) expectedLines() (string, error) {
-	text := c.expected.String() + "\n"
-	marked := c.like.withUnwritten(text)
-	if marked != text {
-		// An old program would refuse the marks.
-		if _, err := c.stored(); err != nil || c.hasOldProgram {
-			return text, err
-		}
-	}
-	return marked, nil
 }
 
 // write writes the values as JSON lines.

@@ -93,7 +93,7 @@ func AcceptBreak() Option { return flag("--accept-break") }
 func DryRun() Option { return flag("--dry-run") }
 
 // PackedSnapshots sets whether snapshots have packed rows, with which hosts start sooner and need less memory. The
-// dataset keeps the choice, and a new one is packed. Release 0.2.1 and older need false.
+// dataset keeps the choice, and a new one is packed.
 func PackedSnapshots(arePacked bool) Option { return flag("--packed=" + strconv.FormatBool(arePacked)) }
 
 // HoldBack publishes the version, but keeps consumers at theirs until an operator releases them.

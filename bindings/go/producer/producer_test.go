@@ -410,8 +410,6 @@ func TestLikeGivesTheWholeSchema(t *testing.T) {
 			equal(t, decoded[item](t, state, "Item", 1), given)
 		}
 	}
-	earlier := hollowcast.Expect("table Log Log\nstruct Log\nfield text Text optional\nfield kinds List(Enum(Kind)) optional")
-	hollowcasttest.New(t).Like(earlier).Publish("Log", "").Open(hollowcast.Accept(earlier.Check))
 	// A test can still publish what the code does not expect.
 	for _, dataset := range []*hollowcasttest.Dataset{
 		like().Publish("Item", "kind", given), like().Columns("Item", "id=Text").Publish("Item", "id", given),

@@ -66,9 +66,6 @@ func (r *RefusedError) Error() string {
 
 func (r *RefusedError) Unwrap() error { return hollowcast.ErrInvalid }
 
-// lostFields begins the refusal that [AllowMissing] lifts. Programs before release 0.2.2 print no JSON for it.
-const lostFields = "the producer no longer writes some fields"
-
 // kinds has the errors for the exit statuses of the program.
 var kinds = map[int]error{
 	2: hollowcast.ErrInvalid, 3: hollowcast.ErrInvalid, 4: hollowcast.ErrNotFound, 5: hollowcast.ErrConflict,
@@ -82,10 +79,9 @@ type cycle struct {
 	arguments               []string
 	inputs                  []input
 	keys                    map[reflect.Type][]string
-	// like has the types of expected. stored asks the program for those of the dataset, once, and sets hasOldProgram.
-	like          *storedTypes
-	stored        func() (*storedTypes, error)
-	hasOldProgram bool
+	// like has the types of expected. stored asks the program for those of the dataset, once.
+	like   *storedTypes
+	stored func() (*storedTypes, error)
 	// warnings has a problem for each name of a field.
 	warnings map[string]string
 	// files are the open files of the program, from descriptor 3 on, and names what they are called in errors.
@@ -122,10 +118,6 @@ func Publish(ctx context.Context, url string, options ...Option) (Result, error)
 	question := append(slices.Clone(c.arguments), "--stored-types")
 	c.like, c.stored = parseStored(c.expected.String()), sync.OnceValues(func() (*storedTypes, error) {
 		output, _, err := c.run(ctx, url, question)
-		// Only a program that is too old for codes lacks this flag.
-		if err != nil && strings.Contains(err.Error(), "unexpected argument '--stored-types'") {
-			c.hasOldProgram, err = true, nil
-		}
 		return parseStored(string(output)), err
 	})
 	if err := c.write(ctx); err != nil {
@@ -161,8 +153,6 @@ func (c *cycle) run(ctx context.Context, url string, arguments []string) ([]byte
 	switch {
 	case status == 0 || status == 3 && output.Len() > 0:
 		return output.Bytes(), text, nil
-	case status == 3 && strings.Contains(text, "error: "+lostFields):
-		return nil, "", &RefusedError{[]Finding{{"lost fields", text[strings.Index(text, lostFields):]}}}
 	case ctx.Err() != nil:
 		return nil, "", ctx.Err()
 	case command.Process == nil:

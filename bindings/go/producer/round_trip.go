@@ -104,7 +104,7 @@ func (t *table) readBack(inner encoder, typ reflect.Type, at place, isJSON bool)
 func (t *table) unreadable(at place, problem string) error {
 	if stored, err := t.stored(at); err != nil {
 		return storeError{err}
-	} else if stored.typ == "" && !t.cycle.hasOldProgram {
+	} else if stored.typ == "" {
 		return fmt.Errorf("it %s", problem)
 	}
 	t.warn(at, "%s", problem)

@@ -21,7 +21,7 @@ func writesText(typ reflect.Type, at place) bool {
 }
 
 // scalarShape returns the shape of a type of another library as a single value. It has no encoder if the type has no
-// such form, or if the field must keep the type that a producer of release 0.2 gave it.
+// such form, or if the field must keep another type that the dataset has stored for it.
 func (t *table) scalarShape(typ reflect.Type, at place) (shape, error) {
 	form := scalar.Of(typ)
 	if form == nil || at.label == "json" || at.isText && writesText(typ, at) ||
@@ -31,9 +31,6 @@ func (t *table) scalarShape(typ reflect.Type, at place) (shape, error) {
 	stored, err := t.stored(at)
 	if err != nil {
 		return shape{}, err
-	} else if t.cycle.hasOldProgram {
-		t.warn(at, "is not stored as a single value of its type, because the hollowcast CLI is older than this library; upgrade it")
-		return shape{}, nil
 	}
 	if t.unmarshaler != nil && stored.typ == "" && at.label == "" && !writesText(typ, at) {
 		t.warn(at, "is stored as encoding/json writes it, for the method UnmarshalJSON of %v; publish a struct without that method", t.unmarshaler)

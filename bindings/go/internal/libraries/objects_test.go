@@ -26,7 +26,8 @@ type line struct {
 
 type stamp struct{ time.Time }
 
-// object has only types that release 0.2 could publish too. The tag stored has the type of each field in a new dataset.
+// object has only types that the stored sample in testdata has too. The tag stored has the type of each field in a
+// new dataset.
 type object struct {
 	ID          uuid.UUID                    `hollowcast:"key" stored:"uuid"`
 	String      sql.NullString               `stored:"Text"`
