@@ -43,7 +43,6 @@ final class Connection {
     private final Semaphore pongs = new Semaphore(0);
     /** Counts waits instead of reading the clock, so that a listener or a pause of the JVM adds a second at most. */
     private final AtomicInteger silentSeconds = new AtomicInteger();
-    private volatile boolean answersPings;
     private volatile HollowcastException ending;
     private volatile String complaint;
     private long pingedAtNanos = System.nanoTime();
@@ -53,8 +52,6 @@ final class Connection {
     Connection(Link link, String prefix) {
         this.link = link;
         this.prefix = prefix;
-        // An older agent refuses at once to be shared.
-        answersPings = link.isShared;
     }
 
     static HollowcastException lost(Throwable cause) {
@@ -67,10 +64,7 @@ final class Connection {
         switch (line.verb()) {
             case "close" -> end(lost(null));
             case "view", "metrics" -> block = new ArrayList<>();
-            case "pong" -> {
-                answersPings = true;
-                pongs.release();
-            }
+            case "pong" -> pongs.release();
             default -> { }
         }
         if (block == null) {
@@ -86,7 +80,7 @@ final class Connection {
     /** Returns the next message. After the last one, it throws the reason why the conversation has ended. */
     List<Line> read() {
         while (true) {
-            if (answersPings && (System.nanoTime() - pingedAtNanos) / 1_000_000 >= PING_SECONDS * secondMillis) {
+            if ((System.nanoTime() - pingedAtNanos) / 1_000_000 >= PING_SECONDS * secondMillis) {
                 pingedAtNanos = System.nanoTime();
                 send("ping\n");
             }
@@ -96,7 +90,7 @@ final class Connection {
                     throw ending;
                 } else if (message != null) {
                     return message;
-                } else if (answersPings && silentSeconds.incrementAndGet() >= MOST_SILENT_SECONDS) {
+                } else if (silentSeconds.incrementAndGet() >= MOST_SILENT_SECONDS) {
                     link.hangs = true;
                     send("detach\n");
                     link.end(new HollowcastException(Kind.UNAVAILABLE,
@@ -123,12 +117,12 @@ final class Connection {
         }
     }
 
-    /** Sends lines among which is a ping. Returns false if the agent should have answered it, but seems to hang. */
+    /** Sends lines among which is a ping. Returns false if the agent seems to hang. */
     boolean confirm(String lines) throws InterruptedException {
         pongs.drainPermits();
         send(lines);
         Duration patience = System.nanoTime() - impatientUntilNanos < 0 ? SHORT_PATIENCE : PATIENCE;
-        if (!answersPings || ending != null || pongs.tryAcquire(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+        if (ending != null || pongs.tryAcquire(patience.toMillis(), TimeUnit.MILLISECONDS)) {
             return true;
         }
         impatientUntilNanos = System.nanoTime() + IMPATIENT_FOR.toNanos();

@@ -91,9 +91,9 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Returns the metrics that {@code hollowcast serve} has for a dataset, as of the last refresh. It never waits. An
-     * agent of release 0.1 has none. {@link Metrics#text} formats them for Prometheus. The resident bytes include the
-     * present {@link Status#columnBytes}.
+     * Returns the metrics that {@code hollowcast serve} has for a dataset, as of the last refresh. It never waits.
+     * {@link Metrics#text} formats them for Prometheus. The resident bytes include the present
+     * {@link Status#columnBytes}.
      */
     public List<Metrics.Sample> metrics() {
         return Metrics.withColumns(follower.metrics, follower.columnBytes());

@@ -118,7 +118,7 @@ public final class ConsumerBuilder {
 
     /**
      * Sets the shortest time between two new versions. By default there is none. Pins, take-backs, waits for a position
-     * and {@link Consumer#refresh} are not paced. An agent of an earlier release ignores it.
+     * and {@link Consumer#refresh} are not paced.
      */
     public ConsumerBuilder pace(Duration shortest) {
         if (shortest.isNegative()) {

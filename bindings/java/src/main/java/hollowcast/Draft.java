@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -76,7 +77,8 @@ final class Draft {
         this.options = options;
         this.warnings = warnings;
         this.workspace = workspace;
-        stored = new StoredTypes(() -> new PublishCommand(options, arguments, workspace).storedTypes(warnings));
+        stored = new StoredTypes(
+                () -> Optional.of(new PublishCommand(options, arguments, workspace).storedTypes()));
     }
 
     void add(Object record) {

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
  * Tells the agent which fields the program names, and logs those of them that a version does not fill.
  * Threads share it.
  *
- * <p>The agent decides which these are. The watch compares names itself only with an agent of release 0.2.1, and when a
- * name is new, so that the warning comes before the value.
+ * <p>The agent decides which these are. The watch compares names itself only when a name is new, so that the warning
+ * comes before the value.
  */
 final class FieldWatch {
     /** Has the line {@code reads} for each name such as {@code Item.price}. */
@@ -26,10 +26,9 @@ final class FieldWatch {
     private final Set<String> explained = new HashSet<>();
     /** All fields that the version does not fill. */
     private Set<String> listed = Set.of();
-    /** Gets the lines. It is null until a view shows that the agent knows them. */
+    /** Gets the lines. It is null until the first view. */
     private Connection agent;
-    /** The version of the state, and the one that the sets belong to. */
-    private long shown;
+    /** The version of the state, to which the sets belong. */
     private long version;
 
     /** Notes that the program depends on a field, and on those around it. */
@@ -54,7 +53,7 @@ final class FieldWatch {
             if (agent != null) {
                 agent.send(named.get(name));
             }
-            return listed.contains(name) && version == shown ? List.of(name) : List.of();
+            return listed.contains(name) ? List.of(name) : List.of();
         });
     }
 
@@ -67,7 +66,7 @@ final class FieldWatch {
         return true;
     }
 
-    /** Sends all names to an agent that knows them, unless it has them. */
+    /** Sends all names to an agent, unless it has them. */
     synchronized void connect(Connection next) {
         if (agent != next) {
             agent = next;
@@ -78,11 +77,7 @@ final class FieldWatch {
     /** Takes the state that the program is about to see. */
     void show(State state, boolean isSame) {
         change(() -> {
-            shown = state.version();
-            if (state.readsUnfilled == null) {
-                return List.of();
-            }
-            version = shown;
+            version = state.version();
             listed = new HashSet<>(state.unfilledFields());
             if (!isSame) {
                 unfilled.retainAll(new HashSet<>(state.readsUnfilled));
@@ -96,28 +91,9 @@ final class FieldWatch {
         change(() -> line.number(1) == version ? line.textsFrom(2) : List.of());
     }
 
-    /** Takes the line {@code unwritten} of an agent of release 0.2.1. */
-    void replace(Line line) {
-        var names = new TreeSet<String>();
-        try {
-            for (Object ofType : ((Map<?, ?>) Json.parse(line.text(2))).values()) {
-                ((List<?>) ofType).forEach(name -> names.add((String) name));
-            }
-        } catch (RuntimeException noList) {
-            // A line without a list means that all fields are filled.
-        }
-        change(() -> {
-            version = line.number(1);
-            listed = Set.copyOf(names);
-            names.retainAll(named.keySet());
-            unfilled.retainAll(names);
-            return names;
-        });
-    }
-
     /** Returns the named fields that the shown version does not fill. */
     synchronized List<String> names() {
-        return version == shown ? List.copyOf(unfilled) : List.of();
+        return List.copyOf(unfilled);
     }
 
     /** Adds the fields that are found under the lock. It logs after that, since a handler may ask for the status. */

@@ -140,21 +140,16 @@ final class Follower {
     }
 
     private void follow() {
-        boolean isShared = true;
         while (!isClosing()) {
             // A sidecar may not listen yet.
             boolean mayComeLater = options.socket != null;
             HollowcastException reason;
             try {
                 Connection next = options.socket != null ? Link.toSocket(options.socket, hello())
-                        : Link.toChild(options.program, options.arguments, isShared, hello());
+                        : Link.toChild(options.program, options.arguments, hello());
                 mayComeLater = false;
                 reason = converse(next);
                 mayComeLater = next.link.hangs;
-                isShared = !next.link.refusesSharing;
-                if (!isShared) {
-                    continue;
-                }
             } catch (HollowcastException unreachable) {
                 reason = unreachable;
             } catch (RuntimeException | Error unexpected) {
@@ -221,7 +216,6 @@ final class Follower {
             case "failure" -> fail(HollowcastException.of(withAdvice(first)));
             case "warning" -> LOGGER.log(Level.WARNING, first.text(1));
             case "reads-unfilled" -> fieldWatch.add(first);
-            case "unwritten" -> fieldWatch.replace(first);
             case "refreshed" -> {
                 failure = null;
                 isDiskFull = false;
@@ -245,9 +239,7 @@ final class Follower {
     private Line withAdvice(Line line) {
         String text = line.text(2);
         long retired = mappings.usage().retiredBytes();
-        // Agents before release 0.2.2 send no code.
-        boolean hasCode = line.words().size() > 3;
-        if (hasCode ? line.word(3).equals("no-state-directory") : text.contains("no default state directory")) {
+        if (line.word(3).equals("no-state-directory")) {
             text += "; in Java, call stateDirectory on the builder, or set HOLLOWCAST_STATE_DIR";
         } else if (isDiskFull && retired > 0) {
             text += "; old versions still take " + retired + " bytes, because " + (options.forcesCollections
@@ -271,7 +263,7 @@ final class Follower {
             agent.send(Line.format("failed", Line.shortened(what + cause)));
             return;
         }
-        if (next != null && next.readsUnfilled != null) {
+        if (next != null) {
             fieldWatch.connect(agent);
         }
         boolean isSame = old != null && old.content.equals(view.get(0).word(3));

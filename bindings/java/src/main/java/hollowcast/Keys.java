@@ -284,7 +284,7 @@ final class Keys {
         } else if (isText && value instanceof CharSequence) {
             return utf8(value.toString());
         } else if (isText && value instanceof InetAddress address) {
-            // An older agent does not know the label.
+            // A text without the label can hold addresses too.
             return utf8(Addresses.spell(address));
         }
         throw misfit(field, type, value);

@@ -37,10 +37,8 @@ final class Link {
 
     /** The folder of the socket; null for a child. */
     final Path folder;
-    /** Whether each line begins with the number of its conversation. */
-    final boolean isShared;
-    /** Whether the agent is too old to be shared. */
-    volatile boolean refusesSharing;
+    /** Whether each line begins with the number of its conversation, as it does with a child. */
+    private final boolean isShared;
     /** Whether the link was ended because the agent hangs. */
     volatile boolean hangs;
 
@@ -55,9 +53,9 @@ final class Link {
     /** Tells why a child that has ended without a word cannot run. */
     private Supplier<Optional<String>> obstacle = Optional::empty;
 
-    private Link(Path folder, boolean isShared, Reader input, Writer output, Closeable agent) {
+    private Link(Path folder, Reader input, Writer output, Closeable agent) {
         this.folder = folder;
-        this.isShared = isShared;
+        isShared = folder == null;
         this.input = input;
         this.output = output;
         this.agent = agent;
@@ -70,7 +68,7 @@ final class Link {
         try {
             SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(path));
             // The streams of a channel would share a lock, so that a read blocks all writes.
-            return new Link(path.toAbsolutePath().getParent(), false, Channels.newReader(socket, US_ASCII),
+            return new Link(path.toAbsolutePath().getParent(), Channels.newReader(socket, US_ASCII),
                     Channels.newWriter(socket, US_ASCII), socket).begin(hello);
         } catch (IOException cause) {
             throw new HollowcastException(
@@ -79,21 +77,19 @@ final class Link {
     }
 
     /** Begins a conversation with a child. If the program is null, {@link Programs} finds it. */
-    static Connection toChild(Path program, List<String> arguments, boolean isShared, String hello) {
+    static Connection toChild(Path program, List<String> arguments, String hello) {
         try {
             var command = new ArrayList<>(
                     List.of(program == null ? Programs.hollowcast(arguments) : program.toString(), "agent", "--stdio"));
             command.addAll(arguments);
             synchronized (SHARED) {
-                Link link = isShared ? SHARED.get(command) : null;
+                Link link = SHARED.get(command);
                 if (link == null) {
                     Process child = Launcher.start(
                             new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT));
-                    link = new Link(null, isShared, child.inputReader(US_ASCII), child.outputWriter(US_ASCII),
+                    link = new Link(null, child.inputReader(US_ASCII), child.outputWriter(US_ASCII),
                             () -> kill(child.toHandle()));
                     link.obstacle = () -> Launcher.obstacle(command.get(0), child);
-                }
-                if (isShared) {
                     SHARED.put(command, link);
                 }
                 return link.begin(hello);
@@ -172,7 +168,6 @@ final class Link {
                 if (conversation != null) {
                     conversation.receive(Line.parse(text.substring(prefix.length())));
                 }
-                refusesSharing |= prefix.equals("error ");
             }
         } catch (IOException | RuntimeException | Error broken) {
             cause = broken;

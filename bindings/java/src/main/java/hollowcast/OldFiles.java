@@ -58,7 +58,7 @@ final class OldFiles {
         }
     }
 
-    /** Older releases have the same method, but no public way to it. */
+    /** Before Java 21, the JDK has the same method, but no public way to it. */
     private static void unloadBefore21(ByteBuffer file) throws Throwable {
         Class<?> type = Class.forName("sun.misc.Unsafe");
         var unsafe = type.getDeclaredField("theUnsafe");

@@ -116,8 +116,8 @@ public final class ProducerBuilder {
     }
 
     /**
-     * Sets whether snapshots have packed rows, from which new hosts start fastest. Release 0.2.1 and older cannot read
-     * them. A new dataset has them unless you pass false, and an existing one keeps its last choice.
+     * Sets whether snapshots have packed rows, from which new hosts start fastest. A new dataset has them unless you
+     * pass false, and an existing one keeps its last choice.
      */
     public ProducerBuilder packedSnapshots(boolean arePacked) {
         arguments.removeIf(argument -> argument.startsWith("--packed="));

@@ -9,14 +9,10 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Runs {@code hollowcast publish} for a cycle, and turns its output into results, warnings and exceptions. */
 final class PublishCommand {
-    /** Begins a refusal for which programs before release 0.2.2 print no JSON. */
-    private static final String LOST_FIELDS = "the producer no longer writes some fields";
-    private static final String STORED_TYPES = "--stored-types";
     private static final String WARNING = "warning: ";
 
     private final ProducerBuilder options;
@@ -55,17 +51,13 @@ final class PublishCommand {
         return (Long) ((Map<?, ?>) Json.parse(outcome.output())).get("version");
     }
 
-    /** Returns the types of the newest version, unless the program is too old to tell. */
-    Optional<Expectation> storedTypes(Warnings warnings) {
-        Outcome outcome = run(Stream.concat(Stream.of("publish", STORED_TYPES), arguments.stream()).toList());
-        if (outcome.status() == 0) {
-            return Optional.of(Expectation.of(outcome.output()));
-        } else if (!outcome.errors().contains("unexpected argument '" + STORED_TYPES)) {
-            // Only a program that is too old for codes lacks this flag.
+    /** Returns the types of the newest version. */
+    Expectation storedTypes() {
+        Outcome outcome = run(Stream.concat(Stream.of("publish", "--stored-types"), arguments.stream()).toList());
+        if (outcome.status() != 0) {
             throw failure(outcome, "");
         }
-        warnings.once("@Id and @Transient are ignored, because the hollowcast CLI is too old; upgrade it");
-        return Optional.empty();
+        return Expectation.of(outcome.output());
     }
 
     private String advice(String errors, Classes used) {
@@ -98,9 +90,6 @@ final class PublishCommand {
             List<?> findings = (List<?>) ((Map<?, ?>) Json.parse(outcome.output())).get("findings");
             return new RefusedException(message.isEmpty() ? "the version was refused: " + findings : message,
                     findings.stream().map(PublishCommand::finding).toList());
-        } else if (outcome.errors().contains("error: " + LOST_FIELDS)) {
-            String finding = message.substring(message.indexOf(LOST_FIELDS)).strip();
-            return new RefusedException(message, List.of(new Finding("lost fields", finding)));
         }
         Kind kind = switch (outcome.status()) {
             case 2, 3 -> Kind.INVALID;

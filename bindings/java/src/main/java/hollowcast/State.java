@@ -30,7 +30,7 @@ public final class State {
     final String content;
     final Schema schema;
     final Map<String, ByteBuffer> files;
-    /** The unfilled fields that the program had named; null with an agent of release 0.2.1. */
+    /** The unfilled fields that the program had named. */
     final List<String> readsUnfilled;
     private final List<String> unfilled;
     private final long version;
@@ -45,7 +45,7 @@ public final class State {
             Map<String, Table> tables, Map<String, Index> indexes, Map<String, IntervalIndex> intervals) {
         Line view = lines.get(0);
         unfilled = unfilledIn(lines);
-        readsUnfilled = find(lines, "reads-unfilled").map(line -> line.textsFrom(2)).orElse(null);
+        readsUnfilled = find(lines, "reads-unfilled").map(line -> line.textsFrom(2)).orElse(List.of());
         version = view.number(1);
         dataset = view.word(2);
         content = view.word(3);
@@ -95,7 +95,7 @@ public final class State {
 
     /**
      * Returns all fields that the producer of the version no longer writes, such as {@code Item.price}, sorted.
-     * The list is empty if the producer or the agent is too old to tell.
+     * The list is empty if the version was stored without a list of such fields.
      */
     public List<String> unfilledFields() {
         return unfilled;

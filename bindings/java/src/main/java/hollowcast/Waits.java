@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** The lines {@code await} of a conversation that have no result yet. Their results come in any order. */
 final class Waits {
-    /** How much longer than its limit a wait may take. An older agent never answers. */
+    /** How much longer than its limit a wait may take. */
     private static final long PATIENCE_MILLIS = 5000;
 
     private final AtomicLong count = new AtomicLong();
@@ -34,7 +34,7 @@ final class Waits {
         } catch (InterruptedException interrupt) {
             throw HollowcastException.interrupted(interrupt);
         } catch (ExecutionException | TimeoutException silence) {
-            String message = "the agent does not answer the wait for a position; it may be too old";
+            String message = "the agent does not answer the wait for a position";
             throw new HollowcastException(Kind.UNAVAILABLE, message, silence);
         } finally {
             results.remove(id);

@@ -69,24 +69,6 @@ class AgentTest extends Fixture {
     }
 
     @Test
-    void anOldProgramGetsAChildForEachConsumer() throws Exception {
-        Path old = script("old", """
-                read -r first
-                [ "$first" = 'hello 1' ] || { echo 'error invalid expected%20hello'; exit; }
-                { echo "$first"; while read -r line; do
-                    case $line in ping | metrics | releases) ;; *) echo "$line"; esac
-                done; } | "$HOLLOWCAST_PROGRAM" "$@\"""");
-        Consumer first = start(builder(movies().url()).agent(old));
-        start(builder(dataset.url()).agent(old));
-        List<ProcessHandle> agents = agents();
-        Connection.secondMillis = 10;
-        Thread.sleep(1500); // Silence is no reason to replace an agent that has never answered a ping.
-        first.refresh();
-        assertEquals(List.of(2, agents), List.of(agents.size(), agents()));
-        assertEquals(List.of(List.of(), List.of()), List.of(failures, first.metrics()));
-    }
-
-    @Test
     void aSlowListenerHoldsUpNobodyAndRaisesNoAlarm() throws Exception {
         var entered = new CompletableFuture<Void>();
         var resumed = new CompletableFuture<Void>();
