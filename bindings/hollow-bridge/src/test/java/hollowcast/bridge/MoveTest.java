@@ -3,7 +3,6 @@ package hollowcast.bridge;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.netflix.hollow.api.producer.HollowProducer;
 import com.netflix.hollow.core.write.objectmapper.HollowInline;
@@ -44,7 +43,7 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 
-/** The producer takes over from the bridge. Hollow and the released bridge decide what the records must be. */
+/** The producer takes over from the bridge. Hollow and a stored sample decide what the records must be. */
 class MoveTest extends Fixture {
     private static final String CLASS_PATH = System.getProperty("java.class.path");
 
@@ -174,19 +173,13 @@ class MoveTest extends Fixture {
         continues(objects, 1);
     }
 
+    /** The sample is what the bridge of commit 80de5a93 has published for {@link #objects}. Neither may change. */
     @Test
-    void bothContinueWhatTheReleasedBridgeHasPublished() throws Exception {
-        String commit = Files.readString(Path.of("../../tests/released/80de5a93/commit")).strip();
-        Path sources = Files.createDirectory(folder.resolve("released"));
-        String unpack = "git -C ../.. archive $0 bindings/hollow-bridge/src/main | tar -x -C \"$1\"";
-        assumeTrue(new ProcessBuilder("sh", "-c", unpack, commit, sources.toString()).start().waitFor() == 0,
-                "this clone lacks the commit of the release");
-        compile(sources);
+    void bothContinueAStoredDatasetOfTheBridge() throws Exception {
+        run("cp", "-R", Path.of("src/test/bridged").toAbsolutePath().toString(), url());
         List<Object> objects = objects();
         HollowProducer hollow = producer();
-        long first = produce(hollow, objects.toArray());
-        run("java", "-cp", sources + ":" + CLASS_PATH, "hollowcast.bridge.Main", "blobs", "dataset",
-                "--at", "" + first);
+        produce(hollow, objects.toArray());
         assertEquals(1, ours().build().runCycle(cycle -> objects.forEach(cycle::add)));
 
         ((Movie) objects.get(0)).title = "bridged";
