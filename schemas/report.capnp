@@ -19,23 +19,23 @@ struct Report {
   uptimeMs @9 :UInt64;
   signatures @10 :Signatures;
   attempt @11 :UInt64;
-  # The attempt that created the served version, whose number can repeat. 0 up to release 0.2.0.
+  # The attempt that created the served version, whose number can repeat. 0 if it is not reported.
   troubleAttempt @12 :UInt64;
   # The same for the version of the trouble.
   paceMs @13 :UInt64;
-  # The shortest time between two new versions. 0 if there is none, and up to release 0.2.0.
+  # The shortest time between two new versions. 0 if there is none.
   namedFields @14 :Text;
-  # The fields that the program reads, as JSON: {"Item":["Item.price"]}. Null if it does not say, and up to release 0.2.1.
+  # The fields that the program reads, as JSON: {"Item":["Item.price"]}. Null if it does not say.
   readsOtherFields @15 :Bool;
   # Whether it may read more than those.
   unconfirmedMs @16 :UInt64;
-  # The time since the log last showed the served version as the consumer's target. 0 up to release 0.2.1.
+  # The time since the log last showed the served version as the consumer's target. 0 if it is not reported.
   readsPackedSnapshots @17 :Bool;
-  # False up to release 0.2.1.
+  # Whether the consumer can read packed snapshots.
 
   enum Signatures {
     unknown @0;
-    # The report is from a release before 0.2.0.
+    # The report does not say.
     checked @1;
     unchecked @2;
   }

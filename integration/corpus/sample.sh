@@ -29,7 +29,7 @@ printf 'id,shop,at,took\n1,K,2026-03-04T05:06:07Z,1500\n4,K,2026-03-04T05:06:07.
 "$hollowcast" publish data Sale=2.csv --tag 'made by=sample.sh'
 
 coproc "$hollowcast" agent --stdio --state-dir state
-printf '%s\n' 'hello 1' 'dataset data' 'index by_time sorted Sale at' ${2:+'needs partial-types' "range $2 2 Sale"} start >&"${COPROC[1]}"
+printf '%s\n' 'hello 1' 'dataset data' 'packed no' 'index by_time sorted Sale at' ${2:+'needs partial-types' "range $2 2 Sale"} start >&"${COPROC[1]}"
 while read -r verb rest; do
     case $verb in
         folder) rest=/var/cache/hollowcast ;;

@@ -11,8 +11,6 @@ use crate::unfilled::{FieldWatch, Spelling};
 #[derive(Clone)]
 pub(super) struct Fields {
     pub(super) watch: Arc<FieldWatch>,
-    /// Whether the reader has said `knows unfilled`. Any other one gets the whole list, and compares it itself.
-    pub(super) is_known: bool,
 }
 
 impl Fields {
@@ -31,24 +29,14 @@ impl Fields {
 
     /// Returns the lines for the view of `state`.
     pub(super) fn view_lines(&self, state: &State) -> String {
-        if !self.is_known {
-            return String::new();
-        }
         let all = words(&state.unfilled_fields());
         format!("unfilled{all}\n{}", named_line(state.version(), &self.watch.unfilled_in(state)))
     }
 
-    /// Returns the line about the served `state`. It is empty if there is nothing to say, unless the line `before` was not.
-    pub(super) fn line_after(&self, before: &str, state: &State) -> String {
-        if self.is_known {
-            let (version, names) = self.watch.unfilled();
-            return if names.is_empty() { String::new() } else { named_line(version, &names) };
-        }
-        match state.unfilled_list().filter(|list| list.has_fields()) {
-            Some(list) => format!("unwritten {} {}\n", state.version(), word(&list.to_json())),
-            None if before.is_empty() => String::new(),
-            None => "unwritten\n".to_owned(),
-        }
+    /// Returns the line about the served version. It is empty if all named fields are filled.
+    pub(super) fn unfilled_line(&self) -> String {
+        let (version, names) = self.watch.unfilled();
+        if names.is_empty() { String::new() } else { named_line(version, &names) }
     }
 }
 

@@ -7,7 +7,7 @@ use super::lines::{Input, Output, next};
 use crate::consumer::{ConsumerBuilder, ConsumerSettings, Meter};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
-use crate::state::{DeclaredIndex, INDEX_CELLS, PACKED_ROWS, PARTIAL_TYPES};
+use crate::state::{DeclaredIndex, PACKED_ROWS, PARTIAL_TYPES};
 
 /// The format of views and conversation.
 const FORMAT: &str = "1";
@@ -24,8 +24,6 @@ pub(super) struct Hello {
     /// The content that the reader shows, if it had an agent before.
     pub(super) have: Option<String>,
     pub(super) pinned: Option<Version>,
-    /// Whether the reader answers `release`.
-    pub(super) releases: bool,
     /// `None` unless the reader asks for metrics.
     pub(super) meter: Option<Arc<Meter>>,
     /// All other lines.
@@ -52,7 +50,6 @@ impl Hello {
                 ("dataset", [url, ..]) => hello.dataset = url.clone(),
                 ("program", [build, ..]) => hello.program = build.clone(),
                 ("have", [content, ..]) => hello.have = Some(content.clone()),
-                ("releases", _) => hello.releases = true,
                 ("metrics", label) => hello.meter = Some(Meter::new(label.first().map(String::as_str))),
                 ("leave" | "detach", _) => return Ok(None),
                 ("pinned", _) => hello.pinned = Some(Version(number(&line)?)),
@@ -96,18 +93,15 @@ impl Hello {
                 _ => {}
             }
         }
-        // The setting of the agent applies only to readers that can read packed rows.
         let is_packed = self.says("packed", "yes");
-        if is_packed || self.says("packed", "no") || !self.says("knows", PACKED_ROWS) {
+        if is_packed || self.says("packed", "no") {
             settings.packed = Some(is_packed);
         }
         let builder = self.options.iter().fold(builder, |builder, line| match &line[..] {
             [verb, type_name, fields @ ..] if verb == "key" => builder.known_key(type_name, fields),
             _ => builder,
         });
-        let builder =
-            builder.settings(settings).unpacks_lookups().plain_addresses(!self.says("knows", "addresses"));
-        Ok(builder.index_cells(self.says("knows", INDEX_CELLS)))
+        Ok(builder.settings(settings).unpacks_lookups())
     }
 
     fn index(&self, words: &[String]) -> Result<DeclaredIndex> {
@@ -121,7 +115,7 @@ impl Hello {
     }
 
     /// Tells whether an option begins with these two words.
-    pub(super) fn says(&self, verb: &str, word: &str) -> bool {
+    fn says(&self, verb: &str, word: &str) -> bool {
         self.options
             .iter()
             .any(|line| matches!(&line[..], [first, second, ..] if first == verb && second == word))

@@ -41,20 +41,12 @@ use waits::Waits;
 /// How long the last lines wait for a reader that does not read.
 const FAREWELL: Duration = Duration::from_secs(5);
 
-/// Serves one reader until it leaves or is gone. `open` prepares a consumer of the dataset that the reader names, or refuses it.
+/// Serves one reader in `program` until it leaves or is gone.
+///
+/// `open` prepares a consumer of the dataset that the reader names, or refuses it.
 ///
 /// Dropping the future ends the conversation without blaming the reader.
 pub fn converse<'a>(
-    input: impl AsyncRead + Send + Unpin + 'a,
-    output: impl AsyncWrite + Send + Unpin + 'a,
-    open: impl FnOnce(&str) -> Result<ConsumerBuilder> + Send + 'a,
-) -> BoxFuture<'a, ()> {
-    converse_with(Arc::default(), input, output, open)
-}
-
-/// As [`converse`], with a reader in `program`.
-#[doc(hidden)]
-pub fn converse_with<'a>(
     program: Arc<Program>,
     input: impl AsyncRead + Send + Unpin + 'a,
     output: impl AsyncWrite + Send + Unpin + 'a,
@@ -67,7 +59,7 @@ pub fn converse_with<'a>(
     .boxed()
 }
 
-/// As [`converse_with`], but `program` may ask for several conversations.
+/// As [`converse`], but `program` may ask for several conversations.
 #[doc(hidden)]
 pub fn converse_with_parent<'a>(
     program: Arc<Program>,
@@ -125,8 +117,7 @@ fn talk<'a, 'i: 'a>(
         let (request, requests) = mpsc::channel(QUEUE);
         let (waits, queued) = Waits::new(output.clone());
         let (complaints, unreported) = Complaints::new();
-        let fields =
-            Fields { watch: Arc::clone(builder.field_watch()), is_known: hello.says("knows", "unfilled") };
+        let fields = Fields { watch: Arc::clone(builder.field_watch()) };
         let reader = Reader::new(&hello, program, output.clone(), fields.clone(), answers);
         // The meter must have counted a refresh before the reader is told of it.
         if let Some(meter) = &hello.meter {
@@ -224,7 +215,7 @@ async fn serve(
                 word(&redact(&format!("polling the store, because the bus fails: {problem}")))
             );
         }
-        let unfilled = fields.line_after(&told, &consumer.read());
+        let unfilled = fields.unfilled_line();
         if unfilled != told {
             lines += &unfilled;
             told = unfilled;

@@ -51,8 +51,7 @@ pub(super) struct Reader {
     pinned: Option<Version>,
     program: Arc<Program>,
     death: OnceLock<Death>,
-    /// `None` for a reader that does not answer `release`.
-    released: Option<Notify>,
+    released: Notify,
     output: Output,
     fields: Fields,
     exchange: Mutex<Exchange>,
@@ -77,14 +76,12 @@ impl Reader {
             pinned: hello.pinned,
             program,
             death: OnceLock::new(),
-            released: hello.releases.then(Notify::new),
+            released: Notify::new(),
             output,
             fields,
             exchange: Mutex::new(Exchange { answers, written: Written::default() }),
         });
-        if hello.releases {
-            reader.program.add(&reader);
-        }
+        reader.program.add(&reader);
         reader
     }
 
@@ -96,15 +93,13 @@ impl Reader {
     }
 
     pub(super) fn note_release(&self) {
-        self.released.iter().for_each(Notify::notify_waiters);
+        self.released.notify_waiters();
     }
 
-    /// Returns whether the reader can be asked.
-    async fn ask_to_release(&self) -> bool {
-        let Some(released) = self.released.as_ref().map(Notify::notified) else { return false };
+    async fn ask_to_release(&self) {
+        let released = self.released.notified();
         let asked = future::join(self.output.send("release\n".to_owned()), released);
         let _ = tokio::time::timeout(RELEASE, asked).await;
-        true
     }
 
     async fn show(
@@ -168,12 +163,12 @@ impl Remote for Reader {
     }
 
     /// The other readers of an agent on a socket share the disk, so they are asked too.
-    fn release(&self) -> BoxFuture<'_, bool> {
+    fn release(&self) -> BoxFuture<'_, ()> {
         async move {
             let neighbours = self.program.neighbours();
             let readers = neighbours.iter().map(Arc::as_ref).chain([self]);
             let asks: Vec<_> = readers.map(Self::ask_to_release).collect();
-            future::join_all(asks).await.contains(&true)
+            future::join_all(asks).await;
         }
         .boxed()
     }

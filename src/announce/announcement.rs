@@ -21,7 +21,7 @@ pub struct Announcement {
     pub dataset: String,
     /// Number of the log entry.
     pub sequence: Sequence,
-    /// Hash of its stored bytes, for [`verify`](crate::tools::verify). Earlier releases announce none.
+    /// Hash of its stored bytes, for [`verify`](crate::tools::verify). An announcement may lack it.
     pub entry_hash: Option<ContentHash>,
     /// Target of consumers without a ring; [`Version::NONE`] before the first version.
     pub target: Version,
@@ -145,7 +145,7 @@ mod tests {
     /// `(dataset = "airports", sequence = 17, target = 12, atMs = 1767225600123, attempt = 9, hasDelta = true, entryHash = "0123456789abcdef")`.
     const GOLDEN: &str = "000000000c000000000000000500020011000000000000000c000000000000007ba8da769b01000009000000000000000100000000000000050000004a0000000900000082000000616972706f727473000000000000000030313233343536373839616263646566";
 
-    /// The same without `attempt`, `hasDelta` and `entryHash`, as earlier releases write it.
+    /// The same without `attempt`, `hasDelta` and `entryHash`, which are optional.
     const EARLIER: &str = "0000000007000000000000000300010011000000000000000c000000000000007ba8da769b010000010000004a000000616972706f7274730000000000000000";
 
     fn bytes(hex: &str) -> Vec<u8> {

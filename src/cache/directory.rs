@@ -13,19 +13,16 @@ use super::eviction::{Amount, Budget};
 use super::limit::{Charge, Limit};
 use super::options::limit_of_process;
 use super::residence::Mappings;
-use super::seal::{Seal, boot_name};
+use super::seal::Seal;
 use super::signed::SIGNED;
 use super::space::{file_system_bytes, with_room};
 use super::trim::TrimSchedule;
 use super::writer::{PendingSeal, SectionWriter, UnsealedSection};
-use super::{
-    CacheError, SectionName, StateDirectoryOptions, VERIFIER_VERSION, eviction, open_files, temporary,
-};
+use super::{CacheError, SectionName, StateDirectoryOptions, eviction, open_files, temporary};
 use crate::digest::Digest;
 use crate::environment::Environment;
 use crate::error::{Classify, ErrorKind};
 use crate::segment::Segment;
-use crate::store::Dataset;
 
 /// The changes of a state may take this share of the file system.
 const CHANGES_SHARE: u64 = 8;
@@ -41,7 +38,6 @@ struct Inner {
     path: PathBuf,
     options: StateDirectoryOptions,
     environment: Environment,
-    boot: String,
     budget: Budget,
     trims: Arc<TrimSchedule>,
     limit: Option<Arc<Limit>>,
@@ -92,16 +88,6 @@ impl StateDirectory {
         Self::new(path, options, environment, limit, false).opened()
     }
 
-    /// Returns the directory that `dataset` would use at `path`, only to read its records. It need not exist.
-    pub(crate) fn for_reading(
-        path: &Path,
-        dataset: &Dataset,
-        options: StateDirectoryOptions,
-    ) -> crate::Result<Self> {
-        let whole = Self::new(path.to_owned(), options, dataset.environment().clone(), None, false);
-        Ok(if dataset.checks_signatures()? { whole.twin() } else { whole })
-    }
-
     /// Opens the directory for processes with keys, which lies within this one and has a budget of its own.
     pub(super) fn open_signed(&self) -> Result<Self, CacheError> {
         self.twin().opened()
@@ -133,7 +119,6 @@ impl StateDirectory {
         limit: Option<Arc<Limit>>,
         is_signed: bool,
     ) -> Self {
-        let boot = boot_name(environment.random.next_u64());
         let file_system_bytes =
             file_system_bytes(&path).into_iter().chain(limit.as_deref().map(Limit::bytes)).min();
         let bytes = options.budget_on(file_system_bytes);
@@ -143,7 +128,6 @@ impl StateDirectory {
             path,
             options,
             environment,
-            boot,
             budget,
             limit,
             file_system_bytes,
@@ -197,16 +181,11 @@ impl StateDirectory {
     /// [`CacheError`] if this process cannot open or map another file. An unreadable file counts as missing.
     pub fn find(&self, name: &SectionName) -> Result<Option<Segment>, CacheError> {
         let Some((file, metadata)) = self.open_section(*name)? else { return Ok(None) };
-        let Some(seal) = self.read_seal(*name)? else { return Ok(None) };
-        if seal.section != *name || seal.verifier != VERIFIER_VERSION {
+        if !self.is_sealed(*name)? {
             return Ok(None);
         }
         let Some(segment) = self.map(*name, file, &metadata)? else { return Ok(None) };
-        if seal == Seal::of(*name, &metadata, &self.0.boot) {
-            self.mark_as_used(*name);
-        } else {
-            PendingSeal::of_file(self.clone(), *name, metadata).seal_if_possible();
-        }
+        self.mark_as_used(*name);
         Ok(Some(segment))
     }
 
@@ -218,7 +197,7 @@ impl StateDirectory {
     pub fn find_unsealed(&self, name: &SectionName) -> Result<Option<UnsealedSection>, CacheError> {
         let Some((file, metadata)) = self.open_section(*name)? else { return Ok(None) };
         let segment = self.map(*name, file, &metadata)?;
-        Ok(segment.map(|segment| self.unsealed(*name, segment, metadata)))
+        Ok(segment.map(|segment| self.unsealed(*name, segment)))
     }
 
     /// Starts a section of at most `expected_length` bytes. Evicts unused sections if there are too many.
@@ -242,7 +221,6 @@ impl StateDirectory {
     ) -> Result<UnsealedSection, CacheError> {
         let (file, path) = file.into_parts();
         self.set_access(&file, &path, self.0.options.file_mode)?;
-        let metadata = file.metadata().map_err(|source| CacheError::io("read", &path, source))?;
         let segment = Segment::mapped(file)?;
         let name = name.unwrap_or_else(|| self.name_of(segment.section_bytes()));
         debug_assert_eq!(name, self.name_of(segment.section_bytes()), "the caller has verified the bytes");
@@ -260,11 +238,11 @@ impl StateDirectory {
                 return Ok(UnsealedSection::new(segment, PendingSeal::none()));
             }
         }
-        Ok(self.unsealed(name, segment, metadata))
+        Ok(self.unsealed(name, segment))
     }
 
-    fn unsealed(&self, name: SectionName, segment: Segment, file: Metadata) -> UnsealedSection {
-        UnsealedSection::new(segment, PendingSeal::of_file(self.clone(), name, file))
+    fn unsealed(&self, name: SectionName, segment: Segment) -> UnsealedSection {
+        UnsealedSection::new(segment, PendingSeal::of(self.clone(), name))
     }
 
     /// Opens and locks the file of a section.
@@ -300,20 +278,19 @@ impl StateDirectory {
 
     /// Tells whether a process of the host has verified the content that `name` stands for.
     pub(crate) fn has_seal(&self, name: SectionName) -> bool {
-        matches!(self.read_seal(name), Ok(Some(seal)) if seal.section == name && seal.verifier == VERIFIER_VERSION)
+        self.is_sealed(name).unwrap_or(false)
     }
 
-    fn read_seal(&self, name: SectionName) -> Result<Option<Seal>, CacheError> {
+    fn is_sealed(&self, name: SectionName) -> Result<bool, CacheError> {
         let path = self.seal_path(name);
         let text = if_usable("read", &path, fs::read(&path))?;
-        Ok(text.and_then(|text| Seal::parse(std::str::from_utf8(&text).ok()?)))
+        Ok(text.and_then(|text| Seal::parse(std::str::from_utf8(&text).ok()?)) == Some(Seal::of(name)))
     }
 
-    /// Seals the section `name` in `file`.
-    pub(super) fn write_seal(&self, name: SectionName, file: &Metadata) -> Result<(), CacheError> {
-        let seal = Seal::of(name, file, &self.0.boot);
-        if self.read_seal(name)?.as_ref() != Some(&seal) {
-            self.write_file(&self.seal_path(name), seal.to_string().as_bytes())?;
+    /// Seals the section `name`.
+    pub(super) fn write_seal(&self, name: SectionName) -> Result<(), CacheError> {
+        if !self.is_sealed(name)? {
+            self.write_file(&self.seal_path(name), Seal::of(name).to_string().as_bytes())?;
             self.mark_as_used(name);
         }
         Ok(())

@@ -15,7 +15,7 @@
 //! <state directory>/
 //!   segments/<content hash>-<length>.seg    a section
 //!            <content hash>-<length>.seal   its seal; the time of modification is the last use of the section
-//!   current/<dataset id>.<hash of a URL>    the last state that was served from that URL; up to release 0.2.0 without the extension
+//!   current/<dataset id>.<hash of a URL>    the last state that was served from that URL
 //!           <dataset id>-<hash>.<the same>  the same for a ring, a place, some of the types, a fallback, or tools
 //!   checks/<section>.<hash of a base>       how far the fingerprint of a base without seals was checked
 //!   consumers/<hash>-<number>               the journal of a named consumer, locked by its process
@@ -75,7 +75,7 @@ pub(crate) use precedence::StateSources;
 pub(crate) use reservation::{Purpose, Reservations};
 pub use seal::VERIFIER_VERSION;
 pub use section::SectionName;
-pub(crate) use served::{Provenance, Records};
+pub(crate) use served::Records;
 pub use served::{ServedShard, ServedState, ServedStep, ServedType};
 pub(crate) use slot::Slot;
 pub use space::free_disk_bytes;

@@ -91,16 +91,6 @@ impl StateDirectory {
         line.and_then(|(_, url)| parse(&content, url)).is_some_and(|current| current != dataset)
     }
 
-    /// Returns the URLs at which `dataset` was last seen. Its mirrors and copies have the same id.
-    pub(super) fn urls_of(&self, dataset: DatasetId) -> Vec<String> {
-        let prefix = format!("{dataset} ");
-        let url_in = |file: fs::DirEntry| {
-            let content = fs::read_to_string(file.path()).ok()?;
-            Some(content.strip_prefix(&prefix)?.strip_suffix('\n')?.to_owned())
-        };
-        fs::read_dir(self.path().join("origins")).into_iter().flatten().flatten().filter_map(url_in).collect()
-    }
-
     fn origin_path(&self, url: &str) -> PathBuf {
         self.path().join("origins").join(ContentHash::of(url.as_bytes()).to_string())
     }

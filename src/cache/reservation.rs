@@ -1,7 +1,7 @@
 //! Names the sections that a later process needs although no recorded state has them.
 //!
 //! A **reservation** is a file with one section name on each line. It only keeps its sections from being
-//! [trimmed](super::trim). The budget, a full disk and a purge ignore it, and so do releases up to 0.2.3. A reservation
+//! [trimmed](super::trim). The budget, a full disk and a purge ignore it. A reservation
 //! that is lost or damaged therefore costs a download or a computation at most.
 
 use std::fmt::Write;

@@ -10,7 +10,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use super::space::is_in_memory;
 use super::{SectionName, StateDirectory};
-use crate::error::{Error, ErrorKind, Result};
 use crate::segment::{MappedFile, Segment, release_file};
 
 /// The files that were mapped through one [`StateDirectory`] and its clones, if it [tracks](StateDirectory::track_files) them.
@@ -58,20 +57,6 @@ impl StateDirectory {
     /// Tells whether the directory is on tmpfs, whose pages cannot leave memory.
     pub(crate) fn is_in_memory(&self) -> bool {
         is_in_memory(self.path())
-    }
-
-    /// Fails on tmpfs. Only the read service of release 0.2.2 calls this.
-    #[doc(hidden)]
-    pub fn expect_disk(&self) -> Result<()> {
-        if self.is_in_memory() {
-            let path = self.root().display();
-            let text = format!(
-                "packed rows need a state directory on a disk, but {path} is in memory (tmpfs), where both forms of the rows would \
-                 stay; configure another state directory, or do without packed rows"
-            );
-            return Err(Error::new(ErrorKind::Invalid, text));
-        }
-        Ok(())
     }
 
     /// Returns the tracked files except the `needed` ones. A file that is no longer mapped is returned once.

@@ -1,6 +1,5 @@
 //! Writes a section to the state directory or to the heap.
 
-use std::fs::Metadata;
 use std::io::{self, Seek, Write};
 use std::os::unix::fs::FileExt;
 
@@ -111,11 +110,11 @@ impl UnsealedSection {
 
 /// Seals a section after its structure was verified. Does nothing for a section on the heap.
 #[derive(Clone, Debug)]
-pub struct PendingSeal(Option<(StateDirectory, SectionName, Metadata)>);
+pub struct PendingSeal(Option<(StateDirectory, SectionName)>);
 
 impl PendingSeal {
-    pub(super) fn of_file(directory: StateDirectory, name: SectionName, file: Metadata) -> Self {
-        Self(Some((directory, name, file)))
+    pub(super) fn of(directory: StateDirectory, name: SectionName) -> Self {
+        Self(Some((directory, name)))
     }
 
     pub(super) fn none() -> Self {
@@ -124,7 +123,7 @@ impl PendingSeal {
 
     /// Returns the name of the section in the state directory.
     pub(crate) fn name(&self) -> Option<SectionName> {
-        self.0.as_ref().map(|(_, name, _)| *name)
+        self.0.as_ref().map(|(_, name)| *name)
     }
 
     /// As [`PendingSeal::seal`], but only logs a failure: a section without a seal is verified again.
@@ -139,6 +138,6 @@ impl PendingSeal {
     /// # Errors
     /// [`CacheError`] if the seal cannot be written.
     pub fn seal(self) -> Result<(), CacheError> {
-        self.0.map_or(Ok(()), |(directory, name, file)| directory.write_seal(name, &file))
+        self.0.map_or(Ok(()), |(directory, name)| directory.write_seal(name))
     }
 }

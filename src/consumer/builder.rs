@@ -2,7 +2,6 @@
 
 #[cfg(feature = "derive")]
 mod derived;
-mod directory;
 mod host;
 mod settings;
 mod start;
@@ -405,18 +404,6 @@ impl ConsumerBuilder {
     #[must_use]
     pub fn interval_index(mut self, definition: IntervalDefinition) -> Self {
         self.indexes.intervals.push(definition);
-        self
-    }
-
-    /// Sets whether indexes other than those of intervals take addresses and networks for plain texts.
-    pub(crate) fn plain_addresses(mut self, are_plain: bool) -> Self {
-        self.indexes.has_plain_addresses = are_plain;
-        self
-    }
-
-    /// Sets whether hash indexes may consist of cells, which older readers of an agent do not know.
-    pub(crate) fn index_cells(mut self, are_known: bool) -> Self {
-        self.indexes.needs_keys = !are_known;
         self
     }
 

@@ -44,7 +44,6 @@ use oversized::OversizedVersions;
 use pace::Pace;
 pub(super) use room::with_room;
 use transfer::Transfer;
-pub(super) use warm::is_key_of_ring;
 
 /// Follows the log of one dataset.
 pub(super) struct Follower {
@@ -237,20 +236,15 @@ impl Follower {
         }
     }
 
-    /// Fetches the manifest of a state that a restart has found, if a listener needs it, or if an older release
-    /// has recorded the state without its unfilled fields.
+    /// Fetches the manifest of a state that a restart has found, if a listener needs it.
     async fn find_manifest(&mut self) {
         let Some(own) = self.own().filter(|own| own.manifest.is_none()) else { return };
-        let lacks_list = own.state.unfilled_list().is_none() && self.field_watch.has_names();
-        if lacks_list || self.listeners.any(<dyn RefreshListener>::needs_manifest) {
+        if self.listeners.any(<dyn RefreshListener>::needs_manifest) {
             let manifest = self.loader.manifest(own.state.dataset(), &own.reference).boxed().await;
             if let Some(loaded) = &mut self.loaded {
                 loaded.manifest = manifest.ok().map(Arc::new);
                 *loaded = loaded.clone().with_unfilled_list();
                 self.field_watch.serve(&loaded.state);
-            }
-            if lacks_list && self.own().is_some_and(|own| own.manifest.is_some()) {
-                self.record().await;
             }
         }
     }

@@ -17,8 +17,8 @@ pub(crate) trait Remote: RemoteProgram {
     /// Notes that a version is being loaded for the program, until the result is dropped.
     fn begin_load(&self) -> Arc<()>;
 
-    /// Asks the program to unmap old versions, which hold their space even if they are evicted. Returns whether it can be asked.
-    fn release(&self) -> BoxFuture<'_, bool>;
+    /// Asks the program to unmap old versions, which hold their space even if they are evicted.
+    fn release(&self) -> BoxFuture<'_, ()>;
 
     /// Asks the program to show a state, and returns its objection if it has one. An error blames no version.
     fn offer<'a>(

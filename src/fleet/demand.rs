@@ -37,8 +37,6 @@ pub struct Demand {
     pub replaced: Vec<(FieldReader, String)>,
     /// Why the reports could not be read.
     pub failure: Option<String>,
-    /// The consumers whose release cannot read packed snapshots, each as its program and host.
-    pub without_packed_snapshots: BTreeSet<String>,
 }
 
 impl Fleet {
@@ -51,14 +49,9 @@ impl Fleet {
                 FieldReader { program: standing.report.name, target: standing.target, named: details.named };
             if is_replaced {
                 demand.replaced.push((reader, standing.report.host));
-                continue;
+            } else {
+                demand.readers.push(reader);
             }
-            if !details.reads_packed_snapshots {
-                demand
-                    .without_packed_snapshots
-                    .insert(format!("{} on {}", reader.program, standing.report.host));
-            }
-            demand.readers.push(reader);
         }
         Ok(demand)
     }

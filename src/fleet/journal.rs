@@ -21,7 +21,7 @@ use crate::store::ManifestReference;
 const FATAL_DEATHS: usize = 2;
 /// The number of deaths during the wait of a rollout after which a consumer objects. Each begins the wait anew, so it might never end.
 const DEATHS_ON_TRIAL: usize = 3;
-/// Marks such a death among the others. No version has this bit, so older releases ignore it.
+/// Marks such a death among the others. No version has this bit.
 const ON_TRIAL: u64 = 1 << 63;
 /// The number of deaths that are remembered.
 const REMEMBERED: usize = 64;

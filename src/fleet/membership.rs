@@ -348,7 +348,6 @@ impl Membership {
             unconfirmed: facts.confirmed_at.map_or(report.uptime, age),
             pace,
             named: facts.named.clone(),
-            reads_packed_snapshots: true,
         };
         (report, details, facts.trial)
     }

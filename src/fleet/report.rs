@@ -46,7 +46,7 @@ pub struct Report {
     pub uptime: Duration,
 }
 
-/// The fields of a stored report that older releases do not write. Each is `None` or zero if it is missing.
+/// The fields of a stored report that may be absent. Each is `None` or zero if it is missing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Details {
     pub(super) checks_signatures: Option<bool>,
@@ -60,7 +60,6 @@ pub(crate) struct Details {
     pub(super) named: Option<Arc<NamedFields>>,
     /// The time since the log last showed the served version as the target.
     pub(super) unconfirmed: Duration,
-    pub(super) reads_packed_snapshots: bool,
 }
 
 /// The trouble of a consumer with a version.
@@ -118,7 +117,8 @@ impl Report {
         root.set_trouble_attempt(details.trouble_attempt.map_or(0, |attempt| attempt.0));
         root.set_pace_ms(details.pace.map_or(0, |pace| pace.as_millis().try_into().unwrap_or(u64::MAX)));
         root.set_unconfirmed_ms(details.unconfirmed.as_millis().try_into().unwrap_or(u64::MAX));
-        root.set_reads_packed_snapshots(details.reads_packed_snapshots);
+        // Without it, a writer of release 0.2.4 calls this consumer too old.
+        root.set_reads_packed_snapshots(true);
         if let Some(dataset) = self.dataset {
             root.set_dataset(&dataset.0);
         }
@@ -164,16 +164,7 @@ impl Report {
         let named =
             named.map(|fields| Arc::new(NamedFields { fields, is_partial: root.get_reads_other_fields() }));
         let unconfirmed = Duration::from_millis(root.get_unconfirmed_ms());
-        let reads_packed_snapshots = root.get_reads_packed_snapshots();
-        let details = Details {
-            checks_signatures,
-            attempt,
-            trouble_attempt,
-            pace,
-            named,
-            unconfirmed,
-            reads_packed_snapshots,
-        };
+        let details = Details { checks_signatures, attempt, trouble_attempt, pace, named, unconfirmed };
         Some((report, details))
     }
 }

@@ -107,7 +107,7 @@ impl Fleet {
         Ok(self.survey_with_checks(entry).await?.0)
     }
 
-    /// As [`Fleet::survey`]. Also tells for each of its consumers whether it checks signatures; `None` if its release does not report that.
+    /// As [`Fleet::survey`]. Also tells for each of its consumers whether it checks signatures; `None` if its report does not say.
     #[doc(hidden)]
     pub async fn survey_with_checks(&mut self, entry: &LogEntry) -> Result<(Survey, Vec<Option<bool>>)> {
         let members = self.members_of(entry).await?;
@@ -122,13 +122,6 @@ impl Fleet {
             .map(|each| (each.standing, each.details.checks_signatures))
             .unzip();
         Ok((Survey { consumers, is_by_own_clock: store_time.is_none() }, checks))
-    }
-
-    /// Returns the consumers of [`Fleet::survey_by_own_clock`], each with its pace or zero.
-    #[doc(hidden)]
-    pub async fn standings_with_paces(&mut self, entry: &LogEntry) -> Result<Vec<(Standing, Duration)>> {
-        let surveyed = self.survey_by_own_clock(entry).await?;
-        Ok(surveyed.iter().map(|each| (each.standing.clone(), each.pace())).collect())
     }
 
     /// Returns the consumers of [`Fleet::survey`]. It writes nothing, so ages go by the clock of this host.

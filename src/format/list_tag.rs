@@ -16,8 +16,8 @@ pub(crate) const OMITTED: [ListTag; 3] = [
 
 /// The name of a tag whose value is a [`FieldsByType`] as JSON.
 ///
-/// A longer list than a tag can hold continues in `NAME.2`, `NAME.3` and so on. Release 0.2.1 reads only the
-/// first tag, so that one has only whole types.
+/// A longer list than a tag can hold continues in `NAME.2`, `NAME.3` and so on. The first tag has only whole
+/// types.
 #[derive(Clone, Copy, Debug)]
 pub struct ListTag(pub &'static str);
 
@@ -59,7 +59,7 @@ impl ListTag {
 /// Splits `list` into parts that each fit a tag.
 fn split(list: &FieldsByType) -> Vec<FieldsByType> {
     let (mut first, mut later) = (Part::default(), Vec::<Part>::new());
-    // Types with fields come first, because older readers need only those.
+    // Types with fields come first, so that the first tag has as many of them as fit.
     let (with_fields, others): (Vec<_>, Vec<_>) = list.0.iter().partition(|(_, fields)| !fields.is_empty());
     for (type_name, fields) in with_fields.into_iter().chain(others) {
         if first.add(type_name, fields) {

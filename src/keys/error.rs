@@ -215,8 +215,7 @@ impl Classify for TrustError {
                     + " to create it"
             }
             Self::Unsigned { .. } => {
-                facts("find out who wrote it, perhaps an older release or a writer without the key; then ")?
-                    + repair(None)
+                facts("find out who wrote it, perhaps a writer without the key; then ")? + repair(None)
             }
             Self::UnknownKey { .. } => facts("add the key if it is yours, or else ")? + repair(None),
             Self::Altered { .. } => facts("find out who changed it; then ")? + repair(None),

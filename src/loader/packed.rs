@@ -56,7 +56,7 @@ impl VersionLoader {
         workers::run(move || state.with_plain_rows(&segments).map(Arc::new)).await
     }
 
-    /// Older releases may share the state directory of a dataset without packed snapshots, and need plain bases.
+    /// Without packed snapshots, the other processes of the host have plain rows by default, and need plain bases.
     pub(super) fn compacts_without_plain_rows(&self, has_packed_snapshots: bool) -> bool {
         has_packed_snapshots && self.needed_forms(true) == NeededForms::Packed
     }

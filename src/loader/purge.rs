@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::recorded::LOADED;
 use super::{DueTables, VersionLoader};
-use crate::cache::{CacheError, Provenance, Records, SectionName, ServedState};
+use crate::cache::{CacheError, Records, SectionName, ServedState};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::{DatasetId, Version};
 use crate::identity::variable;
@@ -52,8 +52,8 @@ impl Cutoff {
     }
 
     /// Copies of a dataset have floors of their own, but the state of a tool is only a shortcut.
-    fn drops_record(&self, record: &ServedState, provenance: Option<Provenance>) -> bool {
-        (provenance == Some(Provenance::Own) || record.ring == LOADED)
+    fn drops_record(&self, record: &ServedState, is_own: bool) -> bool {
+        (is_own || record.ring == LOADED)
             && self.drops_version(record.manifest.version, record.oldest_version() < self.floor)
     }
 
@@ -110,8 +110,7 @@ impl Purger {
                     *candidates = directory.section_names()?;
                 }
                 let records = Records { directory, url: &url, dataset };
-                has_deleted |=
-                    records.forget_unused(|record, provenance| cutoff.drops_record(record, provenance))?;
+                has_deleted |= records.forget_unused(|record, is_own| cutoff.drops_record(record, is_own))?;
                 directory.evict_among(candidates);
             }
             Ok::<_, CacheError>((candidates, has_deleted))

@@ -41,7 +41,7 @@ impl VersionLoader {
     /// # Errors
     /// `NotFound` if a section was deleted or the record lacks a type; `Corrupt` if the record does not fit its sections.
     pub(crate) fn reopen(&self, served: &ServedState, prefaulted: bool) -> Result<Loaded> {
-        let has_packed_snapshots = served.tags.contains_key(ServedState::PACKED);
+        let has_packed_snapshots = served.has_packed_snapshots;
         let (forms, snapshot) = (self.needed_forms(has_packed_snapshots), self.snapshot_under_check(served));
         let missing_seals = Mutex::new(Vec::new());
         let find = |name: &SectionName| -> Result<Arc<Section>> {
@@ -100,9 +100,7 @@ impl VersionLoader {
             let (loaded, origin) = (loaded.clone().with_unfilled_list(), self.dataset.identity());
             let recorded = workers::run_blocking(move || {
                 let mut served = loaded.state.record(ring, sequence, loaded.reference, confirmed_at);
-                if loaded.has_packed_snapshots() {
-                    served.tags.insert(ServedState::PACKED.to_owned(), String::new());
-                }
+                served.has_packed_snapshots = loaded.has_packed_snapshots();
                 Records { directory: &directory, url: &origin, dataset: served.dataset }
                     .write(&served, loaded.state.filter())
             });

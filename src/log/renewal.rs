@@ -3,7 +3,7 @@
 use super::{EntryKind, LogEntry, LogError, Operation};
 use crate::identifiers::Nonce;
 
-/// An entry that changes nothing. It has an existing kind, because older releases refuse new ones.
+/// An entry that changes nothing. It has no kind of its own.
 pub(crate) struct Renewal;
 
 impl Operation for Renewal {

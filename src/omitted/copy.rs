@@ -1,4 +1,4 @@
-//! The object `omitted/columns`, which outlasts the versions of older releases.
+//! The object `omitted/columns`, which keeps a column private when the tags of the newest manifest do not name it.
 
 use std::collections::BTreeMap;
 

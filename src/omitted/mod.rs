@@ -1,7 +1,7 @@
 //! The columns that a dataset remembers to leave out.
 //!
-//! Each manifest passes them on in its tags. Release 0.2.1 drops those, and retention may then delete the
-//! last manifest that had them, so one object beside the log has a copy.
+//! Each manifest passes them on in its tags. The newest manifest may be lost or lack those tags, and the list may
+//! exceed them, so one object beside the log has a copy.
 
 pub(crate) mod copy;
 pub(crate) mod path;

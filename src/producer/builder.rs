@@ -231,8 +231,7 @@ impl ProducerBuilder {
 
     /// Sets whether deltas contain whole records or only their changed fields. Default: as in the newest version, and changed fields in a new dataset.
     ///
-    /// Consumers from before build 80de5a93 need [`Deltas::Rows`]. The manifest keeps the choice, so a new one is published even if no record has
-    /// changed. The version that returns to [`Deltas::Rows`] has a snapshot, from which consumers of any release can continue.
+    /// The manifest keeps the choice, so a new one is published even if no record changed.
     #[must_use]
     pub fn deltas(mut self, deltas: Deltas) -> Self {
         self.settings.deltas = Some(deltas);
@@ -254,8 +253,7 @@ impl ProducerBuilder {
     /// Such a snapshot is usually smaller, and a consumer of [packed rows](crate::consumer::ConsumerBuilder::packed)
     /// serves its bytes as they are. Packing takes the producer longer than compressing.
     ///
-    /// Release 0.2.1 and older cannot read it, so pass `false` while any consumer, agent, mirror or writer is that
-    /// old. The manifest keeps the choice. A new one is published even if no record has changed, in a version with a
+    /// The manifest keeps the choice. A new one is published even if no record has changed, in a version with a
     /// snapshot.
     #[must_use]
     pub fn packed_snapshots(mut self, are_packed: bool) -> Self {

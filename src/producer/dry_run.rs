@@ -9,7 +9,6 @@ use super::error::findings;
 use super::loss_warning::LossWarning;
 use super::newest::{self, Newest};
 use super::omitted_columns::OmittedColumns;
-use super::packed_warning::PackedWarning;
 use super::prepare::Preparation;
 use super::snapshot_policy::SnapshotDue;
 use super::validate::{PinnedComparison, judge, judge_unchanged};
@@ -106,9 +105,6 @@ impl Standby {
                 return Ok(DryRun { after: Arc::clone(&before), before, findings });
             };
             if let Some(warning) = LossWarning::of(&self.settings, &newest, &prepared) {
-                warning.tell(self.log.dataset().clone()).await;
-            }
-            if let Some(warning) = PackedWarning::of(&self.settings, &newest, &prepared) {
                 warning.tell(self.log.dataset().clone()).await;
             }
             let emptied = preparation.refuse_emptied(&changes.types).err().filter(|_| !options.allow_empty);

@@ -53,7 +53,6 @@ mod listener;
 mod loss_warning;
 mod newest;
 mod omitted_columns;
-mod packed_warning;
 mod prepare;
 mod publish;
 mod recheck;

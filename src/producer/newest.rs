@@ -79,6 +79,11 @@ impl From<Loaded> for Newest {
 }
 
 impl Newest {
+    /// Tells whether the dataset has packed snapshots. If the manifest is lost, so is the choice.
+    pub(super) fn has_packed_snapshots(&self) -> bool {
+        self.manifest.as_ref().is_some_and(|manifest| manifest.has_packed_snapshots())
+    }
+
     /// Returns the version if it is in memory, and none of its files is known to be damaged.
     pub(super) fn loaded(&self) -> Option<Loaded> {
         let reference = self.reference.filter(|_| !self.is_unreadable && !self.state.has_wrong_rows())?;

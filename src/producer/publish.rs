@@ -6,7 +6,6 @@ use futures::{FutureExt, StreamExt, TryFutureExt, TryStreamExt, stream};
 
 use super::left_behind::LeftBehind;
 use super::loss_warning::LossWarning;
-use super::packed_warning::PackedWarning;
 use super::prepare::{Blobs, Prepared};
 use super::{CycleOptions, CycleStep, Producer, Publication};
 use crate::environment::milliseconds;
@@ -37,9 +36,6 @@ impl Producer {
         if restores.is_none()
             && let Some(warning) = LeftBehind::of(&self.settings, &self.newest, &prepared)
         {
-            warning.tell(self.log.dataset().clone()).await;
-        }
-        if let Some(warning) = PackedWarning::of(&self.settings, &self.newest, &prepared) {
             warning.tell(self.log.dataset().clone()).await;
         }
         let Prepared { state, blobs, counts, dropped_types, deltas, has_packed_snapshots, parts, unfilled } =

@@ -25,7 +25,7 @@ pub struct Remembered {
     pub unfilled: FieldsByType,
     /// The columns to leave out.
     pub omissions: Omissions,
-    /// Whether they come from their copy, because an older release has dropped them from the manifest.
+    /// Whether they come from their copy, because the newest manifest is lost or lacks them.
     pub is_recovered: bool,
     /// Whether the dataset is signed. The copy is not.
     pub is_signed: bool,
@@ -141,7 +141,7 @@ impl Producer {
         let Some(omissions) = self.settings.omissions.as_ref().filter(|it| !it.is_blank()) else { return };
         if let Err(error) = Box::pin(copy::write(self.log.dataset(), self.entry.dataset, omissions)).await {
             (self.settings.warn)(&format!(
-                "a version by release 0.2.1 or older would make the dataset forget its omitted columns, because their copy cannot be stored: {error}"
+                "the dataset would forget its omitted columns if its newest manifest were lost, because their copy cannot be stored: {error}"
             ));
         }
     }

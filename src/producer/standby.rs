@@ -16,7 +16,6 @@ use super::tracker::CycleTracker;
 use crate::announce::{AnnouncementWatcher, HintWriter, PollOptions, StoreWatcher};
 use crate::environment::{Backoff, Environment};
 use crate::error::{Classify, Error, ErrorKind, Result};
-use crate::format::Manifest;
 use crate::identifiers::Version;
 use crate::loader::{COMPACTION_RETRY, DueTables, Loaded, Purger, VersionLoader};
 use crate::log::liveness::{TakeoverPolicy, with_holder};
@@ -81,19 +80,6 @@ pub trait StandbyListener: Send + Sync {
 }
 
 impl Standby {
-    /// [`Standby::unfilled_fields`] as JSON, for release 0.2.1 of the other crates.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn unwritten_fields(&self) -> Option<&str> {
-        self.loaded.as_ref()?.manifest.as_ref()?.tags.get(Manifest::UNWRITTEN_TAG).map(String::as_str)
-    }
-
-    /// [`Standby::set_lacking_fields`] from JSON, for release 0.2.1 of the other crates.
-    #[doc(hidden)]
-    pub fn set_unwritten_fields(&mut self, list: String) {
-        self.set_lacking_fields(crate::unfilled::FieldsByType::from_json(&list).unwrap_or_default());
-    }
-
     /// Waits until no other producer is live, then claims the dataset and restores its newest version.
     ///
     /// The wait continues while the store does not answer. It can be cancelled at any time.

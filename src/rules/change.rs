@@ -60,7 +60,7 @@ pub fn change<'a>(
                         current.as_ref().map(|(revision, _)| revision.rules.clone()).unwrap_or_default();
                     let rules = edit(Ok(before.clone()))?;
                     if rules == before {
-                        // An earlier change was interrupted, or an older release has written the tail.
+                        // An earlier change was interrupted, or the writer of the tail has left out the seal.
                         let is_unsealed = |seal: &Seal| key.is_some() && Seal::of_tail(&tail) != Some(*seal);
                         if let Some((revision, seal)) = current.as_ref().filter(|(_, seal)| is_unsealed(seal))
                         {

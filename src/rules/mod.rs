@@ -1,6 +1,6 @@
 //! The rules that a dataset stores for all its writers. This crate keeps them as text; `hollowcast-records` knows what they mean.
 //!
-//! Each change creates the next object in `rules/` with all rules, and the highest number in a LIST counts. Older releases never touch that folder.
+//! Each change creates the next object in `rules/` with all rules, and the highest number in a LIST counts.
 //!
 //! A seal, which is the number and the digest of a revision, tells a writer that the rules were deleted or replaced. Each manifest passes one on in a
 //! tag, and each signed log entry in its annex. A signed dataset takes a revision that a seal names, or a later one that a trusted key has signed.

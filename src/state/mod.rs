@@ -76,7 +76,7 @@ pub use dynamic::DynamicTable;
 pub use encode::EncodeError;
 pub(crate) use encode::{AddedRecords, BaseEncoder, TableEncoder, put_row, write_bases};
 pub(crate) use expansion::{ExpandError, Expansion};
-pub(crate) use index::{Declarations, INDEX_CELLS, Indexer};
+pub(crate) use index::{Declarations, Indexer};
 #[doc(hidden)]
 pub use index::{DeclaredIndex, EXCLUSIVE, Floor, Overlaps, fold_case};
 pub use index::{

@@ -41,8 +41,6 @@ impl State {
                 })
                 .collect(),
         });
-        let mut tags = Tags::clone(&self.tags);
-        tags.extend(self.unfilled.iter().map(|list| (ServedState::UNFILLED.to_owned(), list.to_json())));
         ServedState {
             dataset: self.dataset,
             ring,
@@ -51,7 +49,9 @@ impl State {
             confirmed_at,
             key_seed: self.seed,
             schema: self.schema.stored_bytes(),
-            tags,
+            tags: Tags::clone(&self.tags),
+            unfilled: self.unfilled.as_ref().map(|list| list.to_json()),
+            has_packed_snapshots: false,
             types: types.collect(),
         }
     }
@@ -87,11 +87,10 @@ impl State {
             shards: recorded.base.iter().map(|shard| (section(&shard.rows), section(&shard.keys))).collect(),
         });
         let (dataset, version, seed) = (current.dataset, current.manifest.version, current.key_seed);
-        let mut tags = current.tags.clone();
-        let unfilled = tags.remove(ServedState::UNFILLED).and_then(|list| FieldsByType::from_json(&list));
-        let is_recorded_as_packed = tags.remove(ServedState::PACKED).is_some();
+        let tags = current.tags.clone();
+        let unfilled = current.unfilled.as_deref().and_then(FieldsByType::from_json);
         let mut state = Self::open(dataset, version, seed, schema, tags, bases.collect(), false)?;
-        state.snapshot.is_recorded_as_packed = is_recorded_as_packed;
+        state.snapshot.is_recorded_as_packed = current.has_packed_snapshots;
         let mut state = state.narrowed(filter).with_unfilled_list(unfilled).with_manifest(current.manifest);
         for recorded in types() {
             state.replay(recorded, section, |name| find(&[name]).ok()?.pop())?;
@@ -129,7 +128,7 @@ impl State {
 /// Separates the name of a partial type from its part. The names of types have no control characters.
 const BEFORE_PART: char = '\u{1}';
 
-/// Returns the name under which a type is recorded. A new field for the part would be ignored by older releases, which share the directory.
+/// Returns the name under which a type is recorded. That of a partial type includes the part.
 fn recorded_name(name: &str, filter: &TypeFilter) -> String {
     filter.part_of(name).map_or_else(|| name.to_owned(), |part| format!("{name}{BEFORE_PART}{part}"))
 }

@@ -24,7 +24,7 @@ pub struct HistoryEntry {
     pub version: Version,
     /// The time at which the version was created.
     pub at: SystemTime,
-    /// The name of the producer, usually user and host. Empty if an older release published the version.
+    /// The name of the producer, usually user and host. Empty if the manifest has none.
     pub writer: String,
     /// Why the version was published. May be empty.
     pub message: String,

@@ -98,7 +98,7 @@ async fn verify_chain(
     Ok(VerificationReport { entries, ..report })
 }
 
-/// A gap is no damage, unless an older release has pinned a ring to a version in it.
+/// A gap is no damage, unless a ring is pinned to a version in it.
 async fn verify_targets(chain: &Chain) -> Result<()> {
     for target in &chain.entry().targets {
         let Some(manifest) = target.manifest else { continue };

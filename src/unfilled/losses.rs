@@ -55,7 +55,7 @@ impl Loss {
 /// Returns the losses in `next` that `guard` refuses. `unfilled` is the list of the `newest` version.
 ///
 /// A field on that list, or within a struct on it, was accepted before and is no loss. For a type that the list
-/// lacks, because an older release wrote the version, the stored values decide.
+/// lacks, as all do in a version without that tag, the stored values decide.
 #[must_use]
 pub fn refused_losses(
     newest: &State,

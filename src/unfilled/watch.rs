@@ -65,10 +65,6 @@ impl FieldWatch {
         watched.is_stale = true;
     }
 
-    pub(crate) fn has_names(&self) -> bool {
-        !self.locked().names.is_empty()
-    }
-
     /// Notes the state that the program is about to see.
     pub(crate) fn serve(&self, state: &State) {
         let (mut watched, next) = (self.locked(), Served::of(state));

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::agent::{Program, converse_with, converse_with_parent};
+use hollowcast::agent::{Program, converse, converse_with_parent};
 use hollowcast::announce::Bus;
 use hollowcast::cache::StateDirectory;
 use hollowcast::consumer::{Consumer, ConsumerBuilder};
@@ -93,7 +93,7 @@ impl Agent {
             let program = Program::with_id(stream.peer_cred().ok().and_then(|peer| peer.pid()));
             let ((input, output), offer) = (stream.into_split(), Arc::clone(&offer));
             conversations
-                .spawn(converse_with(program, input, output, move |url| offer.0.of_listed(&offer.1, url)));
+                .spawn(converse(program, input, output, move |url| offer.0.of_listed(&offer.1, url)));
         }
         fleet::expect_end();
         fleet::leave_starting().await;

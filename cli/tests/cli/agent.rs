@@ -43,7 +43,7 @@ struct View {
 
 impl Reader {
     fn of_child(sandbox: &Sandbox, options: &str) -> Self {
-        Self::of_program(&mut sandbox.program(), sandbox, options)
+        Self::of_program(&mut sandbox.program(), sandbox, &format!("packed no\n{options}"))
     }
 
     pub(crate) fn of_program(program: &mut Command, sandbox: &Sandbox, options: &str) -> Self {
@@ -59,7 +59,7 @@ impl Reader {
         let stream = UnixStream::connect(sandbox.state_directory().join("agent.sock")).unwrap();
         stream.set_read_timeout(Some(PATIENCE)).unwrap();
         let input = BufReader::new(Box::new(stream.try_clone().unwrap()) as _);
-        Self { input, output: Box::new(stream), agent: None }.started(url, "")
+        Self { input, output: Box::new(stream), agent: None }.started(url, "packed no")
     }
 
     /// Only requests cause refreshes, so that the order of the lines is known.
@@ -412,8 +412,7 @@ mod busy {
             assert_eq!(&group[2..][..group[0].into()], key, "{options}");
             view
         };
-        shown("index a sorted Route net", "on net Text -", b"10.0.0.0/8");
-        shown("knows addresses\nindex a sorted Route net", "on net Text network", b"\x03\x0a\0\0\0\x68");
+        shown("index a sorted Route net", "on net Text network", b"\x03\x0a\0\0\0\x68");
 
         let view = shown(
             "needs intervals\nindex a interval Route net",

@@ -92,7 +92,7 @@ impl Agent {
         });
         let agent = Self { _process: process, input };
         agent.say(&format!(
-            "hello 1\ndataset {}\nname app\nindex mail unique Person email\nstart",
+            "hello 1\ndataset {}\npacked no\nname app\nindex mail unique Person email\nstart",
             dataset.display()
         ));
         agent

@@ -36,14 +36,12 @@ impl ServedState {
         root.set_key_seed(self.key_seed.0);
         root.set_schema_hash(&ContentHash::of(&self.schema).0);
         root.set_schema(&self.schema);
-        if let Some(list) = self.tags.get(Self::UNFILLED) {
+        if let Some(list) = &self.unfilled {
             root.set_unfilled(list.as_str());
         }
-        root.set_has_packed_snapshots(self.tags.contains_key(Self::PACKED));
-        let own = self.tags.iter().filter(|(key, _)| *key != Self::UNFILLED && *key != Self::PACKED);
-        let own: Vec<_> = own.collect();
-        let mut tags = root.reborrow().init_tags(own.len() as u32);
-        for (index, (key, value)) in (0..).zip(own) {
+        root.set_has_packed_snapshots(self.has_packed_snapshots);
+        let mut tags = root.reborrow().init_tags(self.tags.len() as u32);
+        for (index, (key, value)) in (0..).zip(&self.tags) {
             let mut tag = tags.reborrow().get(index);
             tag.set_key(key.as_str());
             tag.set_value(value.as_str());
@@ -78,12 +76,7 @@ impl ServedState {
         for tag in root.get_tags()? {
             tags.insert(tag.get_key()?.to_string()?, tag.get_value()?.to_string()?);
         }
-        if root.has_unfilled() {
-            tags.insert(Self::UNFILLED.to_owned(), root.get_unfilled()?.to_string()?);
-        }
-        if root.get_has_packed_snapshots() {
-            tags.insert(Self::PACKED.to_owned(), String::new());
-        }
+        let unfilled = if root.has_unfilled() { Some(root.get_unfilled()?.to_string()?) } else { None };
         Ok(Self {
             dataset: DatasetId(sixteen(root.get_dataset()?)?),
             ring: root.get_ring()?.to_string()?,
@@ -97,6 +90,8 @@ impl ServedState {
             key_seed: KeySeed(root.get_key_seed()),
             schema: root.get_schema()?.to_vec(),
             tags,
+            unfilled,
+            has_packed_snapshots: root.get_has_packed_snapshots(),
             types: root.get_types()?.iter().map(read_type).collect::<capnp::Result<_>>()?,
         })
     }

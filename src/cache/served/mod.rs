@@ -16,7 +16,7 @@ use super::SectionName;
 use crate::identifiers::{DatasetId, Fingerprint, KeySeed, Sequence, Version};
 use crate::store::ManifestReference;
 pub(super) use file::choice_of;
-pub(crate) use records::{Provenance, Records};
+pub(crate) use records::Records;
 
 /// The last served state of a dataset.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,6 +37,10 @@ pub struct ServedState {
     pub schema: Vec<u8>,
     /// Tags of the version.
     pub tags: BTreeMap<String, String>,
+    /// The list of unfilled fields, as JSON.
+    pub unfilled: Option<String>,
+    /// Whether the dataset has packed snapshots.
+    pub has_packed_snapshots: bool,
     /// The loaded types.
     pub types: Vec<ServedType>,
 }
@@ -81,13 +85,6 @@ pub struct ServedStep {
 }
 
 impl ServedState {
-    /// The key in `tags` for the list of unfilled fields, since this struct cannot get a field. The file has
-    /// the list apart from the tags, which older releases would show and publish again.
-    pub(crate) const UNFILLED: &'static str = "\u{1}unfilled";
-
-    /// In the same way, the key that is present if the dataset has packed snapshots.
-    pub(crate) const PACKED: &'static str = "\u{1}packed";
-
     /// Stands between the ring and the name in the key of a fallback. No name of a ring has a control character.
     const FALLBACK: &'static str = "\u{1}before ";
 

@@ -1,8 +1,6 @@
 //! Decides which recorded states belong to a URL (keeps semantics 35).
 //!
 //! A copy of a dataset has the same id, but its own history, so the name of a record ends with the hash of its URL.
-//! Releases up to 0.2.0 read these records too, but write theirs without that extension. Such a *legacy* record belongs
-//! to the only URL at which the host has seen the dataset. If there are several, its origin is unknown.
 
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
@@ -14,15 +12,6 @@ use crate::cache::{CacheError, Purpose, Reservations, SectionName, StateDirector
 use crate::identifiers::{ContentHash, DatasetId};
 use crate::schema::TypeFilter;
 
-/// Where a recorded state comes from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Provenance {
-    /// From the URL that is being read.
-    Own,
-    /// From that URL, or from a copy of the dataset.
-    Unknown,
-}
-
 /// The recorded states of the dataset at one URL.
 pub(crate) struct Records<'a> {
     pub(crate) directory: &'a StateDirectory,
@@ -31,17 +20,16 @@ pub(crate) struct Records<'a> {
 }
 
 impl Records<'_> {
-    /// Returns the readable states of this provenance, the latest log entry first.
-    pub(crate) fn states(&self, provenance: Provenance) -> Result<Vec<ServedState>, CacheError> {
-        let mut states: Vec<_> = self.paths(provenance)?.iter().filter_map(|path| self.read(path)).collect();
+    /// Returns the readable states, the latest log entry first.
+    pub(crate) fn states(&self) -> Result<Vec<ServedState>, CacheError> {
+        let mut states: Vec<_> = self.paths()?.iter().filter_map(|path| self.read(path)).collect();
         states.sort_by_key(|state| Reverse(state.sequence));
         Ok(states)
     }
 
     /// Whether a consumer that loads exactly the types of `filter` has recorded a state for `ring`.
     pub(crate) fn has(&self, ring: &str, filter: &TypeFilter) -> bool {
-        let legacy = self.directory.served_state_path(self.dataset, ring, filter);
-        with_url(&legacy, self.url).exists() || legacy.exists()
+        self.path(ring, filter).exists()
     }
 
     /// Records the state of a consumer that loads the types of `filter`, unless that of a later entry is recorded.
@@ -49,12 +37,8 @@ impl Records<'_> {
     /// The version that was recorded before stays reserved, so that a rollback finds its sections.
     pub(crate) fn write(&self, state: &ServedState, filter: &TypeFilter) -> Result<(), CacheError> {
         let Self { directory, url, dataset } = *self;
-        let legacy = directory.served_state_path(dataset, &state.ring, filter);
         let is_new_url = directory.dataset_at(url)? != Some(dataset);
-        if is_new_url || legacy.exists() {
-            self.migrate_legacy_records()?;
-        }
-        let replaced = directory.write_unless_older(&with_url(&legacy, url), state)?;
+        let replaced = directory.write_unless_older(&self.path(&state.ring, filter), state)?;
         if let Some(previous) = replaced.filter(|old| old.manifest != state.manifest && !old.is_fallback()) {
             let purpose = Purpose::Previous { ring: state.ring.clone() };
             Reservations::of(directory, url, filter).write(&purpose, previous.sections());
@@ -65,13 +49,12 @@ impl Records<'_> {
 
     /// Marks the record of `ring` as used, if there is one.
     pub(crate) fn renew(&self, ring: &str, filter: &TypeFilter) {
-        let path = with_url(&self.directory.served_state_path(self.dataset, ring, filter), self.url);
-        fs::File::open(path).iter().for_each(old_names::renew);
+        fs::File::open(self.path(ring, filter)).iter().for_each(old_names::renew);
     }
 
     /// Deletes the records of this URL for which `is_lost` holds, whatever their ring and types.
     pub(crate) fn forget(&self, is_lost: impl Fn(&ServedState) -> bool) -> Result<(), CacheError> {
-        for path in self.paths(Provenance::Own)? {
+        for path in self.paths()? {
             if self.read(&path).is_some_and(|state| is_lost(&state)) {
                 delete(&path)?;
             }
@@ -80,14 +63,16 @@ impl Records<'_> {
     }
 
     /// Deletes the records of any URL for which `is_obsolete` holds, unless all their sections are in use. Returns whether there were any.
+    ///
+    /// `is_obsolete` also learns whether the record is of this URL.
     pub(crate) fn forget_unused(
         &self,
-        is_obsolete: impl Fn(&ServedState, Option<Provenance>) -> bool,
+        is_obsolete: impl Fn(&ServedState, bool) -> bool,
     ) -> Result<bool, CacheError> {
         let mut has_deleted = false;
         for path in self.directory.served_state_paths_of(self.dataset)? {
             if let Some(state) = self.read(&path)
-                && is_obsolete(&state, self.provenance_of(&path))
+                && is_obsolete(&state, self.is_own(&path))
                 && state.sections().any(|name| self.is_unused(name))
             {
                 delete(&path)?;
@@ -104,32 +89,18 @@ impl Records<'_> {
         temporary::is_unlocked(&path(name)) && other_form().is_none_or(|other| temporary::is_unlocked(&other))
     }
 
-    /// Adds the URL to the names of legacy records, while only one is possible. A file that cannot be moved stays usable.
-    fn migrate_legacy_records(&self) -> Result<(), CacheError> {
-        let Ok([url]) = <[String; 1]>::try_from(self.directory.urls_of(self.dataset)) else { return Ok(()) };
-        let sequence_in = |path: &Path| self.read(path).map(|state| state.sequence);
-        let paths = self.directory.served_state_paths_of(self.dataset)?;
-        for legacy in paths.iter().filter(|path| path.extension().is_none()) {
-            let own = with_url(legacy, &url);
-            let is_newer = sequence_in(legacy) > sequence_in(&own);
-            let _ = if is_newer { fs::rename(legacy, own) } else { fs::remove_file(legacy) };
-        }
-        Ok(())
+    fn path(&self, ring: &str, filter: &TypeFilter) -> PathBuf {
+        with_url(&self.directory.served_state_path(self.dataset, ring, filter), self.url)
     }
 
-    fn paths(&self, provenance: Provenance) -> Result<Vec<PathBuf>, CacheError> {
+    fn paths(&self) -> Result<Vec<PathBuf>, CacheError> {
         let mut paths = self.directory.served_state_paths_of(self.dataset)?;
-        paths.retain(|path| self.provenance_of(path) == Some(provenance));
+        paths.retain(|path| self.is_own(path));
         Ok(paths)
     }
 
-    /// Returns `None` for the record of another URL.
-    fn provenance_of(&self, path: &Path) -> Option<Provenance> {
-        match path.extension() {
-            Some(_) => (path == with_url(path, self.url)).then_some(Provenance::Own),
-            None if self.directory.urls_of(self.dataset) == [self.url] => Some(Provenance::Own),
-            None => Some(Provenance::Unknown),
-        }
+    fn is_own(&self, path: &Path) -> bool {
+        path == with_url(path, self.url)
     }
 
     fn read(&self, path: &Path) -> Option<ServedState> {

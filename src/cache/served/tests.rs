@@ -37,6 +37,8 @@ pub(in crate::cache) fn served_state(dataset: DatasetId) -> ServedState {
         key_seed: KeySeed(u64::MAX),
         schema: b"any bytes".to_vec(),
         tags: [("source", "nightly"), ("", "")].map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
+        unfilled: None,
+        has_packed_snapshots: false,
         types: vec![
             ServedType {
                 name: "Movie".to_owned(),

@@ -23,12 +23,6 @@ fn edit_seal(host: &Host, name: SectionName, edit: impl FnOnce(&str) -> String) 
     fs::write(&path, text).unwrap();
 }
 
-fn other_boot(seal: &str) -> String {
-    let lines: Vec<_> =
-        seal.lines().map(|line| if line.starts_with("boot ") { "boot other" } else { line }).collect();
-    lines.join("\n") + "\n"
-}
-
 #[test]
 fn a_section_that_was_changed_after_its_seal_is_removed() {
     let host = Host::new();
@@ -80,21 +74,6 @@ fn a_recheck_does_not_read_a_truncated_file_and_keeps_its_replacement() {
     add(&host.reopen(), &section(1 << 16, 7)).unwrap();
     assert!(!SegmentStore::mapped(host.directory.clone()).verify_hash(name, &held));
     assert!(host.directory.find(&name).unwrap().is_some());
-}
-
-#[test]
-fn after_a_restart_of_the_host_seals_are_renewed_for_older_releases() {
-    let host = Host::new();
-    let good = host.add(&section(4096, 7));
-    let wrong = host.add(&section(4096, 8));
-    damage(&host, wrong, true);
-    for name in [good, wrong] {
-        edit_seal(&host, name, other_boot);
-    }
-    assert!(host.directory.find(&wrong).unwrap().is_none());
-    assert!(host.directory.find(&good).unwrap().is_some());
-    let seal = fs::read_to_string(host.directory.seal_path(good)).unwrap();
-    assert!(!seal.contains("boot other"), "sealed again: {seal}");
 }
 
 #[test]

@@ -80,8 +80,6 @@ pub(super) struct Resolved {
 /// Where a consumer keeps its sections.
 pub(super) struct Storage {
     pub(super) memory: Memory,
-    /// The user's cache, if only the variable has chosen another directory.
-    pub(super) former: Option<PathBuf>,
     pub(super) options: StateDirectoryOptions,
     pub(super) limit: Option<u64>,
 }
@@ -126,9 +124,6 @@ impl ConsumerBuilder {
         let purger = Purger::with_variables(&self.dataset, text)?;
 
         let named = variable("HOLLOWCAST_STATE_DIR").map(PathBuf::from);
-        let is_moved =
-            |former: &PathBuf| self.memory.is_none() && named.as_ref().is_some_and(|named| named != former);
-        let former = StateDirectory::default_path().ok().filter(is_moved);
         let memory = match self.memory.take().unwrap_or_default() {
             Memory::Mapped(None) => Memory::Mapped(named),
             memory => memory,
@@ -139,7 +134,7 @@ impl ConsumerBuilder {
         let sources = StateSources { store: self.dataset.store(), variable: &variable };
         let is_packed = if self.packed.is_some() { self.packed } else { sources.packs_rows()? };
         let options = self.state_directory.take().map_or_else(|| sources.options(), Ok)?;
-        let storage = Storage { memory, former, options, limit: sources.limit(self.state_limit)? };
+        let storage = Storage { memory, options, limit: sources.limit(self.state_limit)? };
         Ok(Resolved { storage, is_packed, fleet, purger })
     }
 

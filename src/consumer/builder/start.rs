@@ -58,7 +58,7 @@ impl ConsumerBuilder {
             self.identity.part = Some(part);
         }
         workers::start()?;
-        let segments = self.open_segments(&storage)?;
+        let segments = storage.memory.open_with_limit(&self.dataset, storage.options, storage.limit)?;
         self.name_host(segments.state_directory());
         let rows = RowPolicy::of_consumer(is_packed, self.reads, &segments);
         let Some(fleet) = fleet else {
@@ -148,7 +148,7 @@ impl ConsumerBuilder {
             keys: self.keys,
         };
         let mut follower = Follower::new(loader, options);
-        if let Err(error) = follower.warm_start(limits.log).await {
+        if let Err(error) = follower.warm_start().await {
             tracing::warn!(%error, "the recorded state cannot be used; starting from the store");
         }
         let (mut watcher, bus_status) = watch(&dataset, self.bus, self.poll, self.spread);

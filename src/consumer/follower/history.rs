@@ -9,7 +9,6 @@ use std::time::Duration;
 use super::super::error::ConsumerError;
 use super::super::listener::Replacement;
 use super::Follower;
-use crate::cache::ServedState;
 use crate::error::Result;
 use crate::format::ManifestReference;
 use crate::identifiers::Sequence;
@@ -17,7 +16,6 @@ use crate::loader::{Chain, Loaded};
 use crate::log::LogEntry;
 use crate::log::position::LogPosition;
 use crate::store::ObjectName;
-use crate::tasks::log_fields::with_version;
 
 /// How long the last followed entry must be missing until the log counts as restored. A replica of a bucket may show it late.
 const MISSING: Duration = Duration::from_secs(10);
@@ -35,8 +33,6 @@ pub(super) struct History {
     is_lost: bool,
     /// Whether the state directory may have records of a history that was replaced.
     pub(super) has_lost_records: bool,
-    /// Whether the consumer has started with a state of unknown provenance, and has not followed the log since.
-    pub(super) may_be_of_copy: bool,
 }
 
 impl Follower {
@@ -59,28 +55,6 @@ impl Follower {
             self.history.newest = Some(Arc::clone(entry));
         }
         Ok(())
-    }
-
-    /// Tells whether the store answers within `patience`, and `record` is neither the target nor one of its ancestors.
-    pub(super) async fn is_ruled_out(&self, record: &ServedState, patience: Duration) -> bool {
-        let mut tail = self.tail.clone();
-        let entry = tokio::select! {
-            biased;
-            found = tail.find() => found.ok().flatten().map(|found| found.entry.clone()),
-            () = self.loader.dataset().environment().clock.sleep(patience) => None,
-        };
-        let Some(entry) = entry else {
-            with_version(record.manifest.version.0, || {
-                tracing::warn!(
-                    "{}: the store does not answer, and an older release has recorded version {} without its URL; it may come from a copy of the dataset",
-                    self.loader.dataset(),
-                    record.manifest.version
-                );
-            });
-            return false;
-        };
-        record.manifest.version > self.identity.target(&entry).version()
-            || !matches!(self.has_version(&entry, &record.manifest).await, Ok(Some(true)))
     }
 
     /// Notes that the current state belongs to the history of the store, whose log has numbers of its own.
@@ -115,8 +89,7 @@ impl Follower {
         }
         // Kept states may be newer than the current one, so that it cannot vouch for them.
         self.drop_kept();
-        let is_presumed_own = !self.history.may_be_of_copy;
-        Ok(!self.history.is_lost && !self.has_version(entry, &served).await?.unwrap_or(is_presumed_own))
+        Ok(!self.history.is_lost && !self.has_version(entry, &served).await?.unwrap_or(true))
     }
 
     /// Fails unless the log ends early because the store has lost its later entries, and not because a LIST was stale.

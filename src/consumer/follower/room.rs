@@ -146,7 +146,8 @@ impl Follower {
             return true;
         }
         let Some(remote) = &self.remote else { return false };
-        remote.release().await
+        remote.release().await;
+        true
     }
 
     /// Replaces the `error` of indexing `state` on a full disk by one with a size. Indexes are rarely larger than their records.

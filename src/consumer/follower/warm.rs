@@ -3,10 +3,8 @@
 //! The key of a record tells which consumers may start from it: all of a ring, or only those at one place while the log tells shares of the fleet
 //! apart. A named consumer also has a *fallback*: the state that it served before its last move forward.
 
-use std::time::Duration;
-
 use super::Follower;
-use crate::cache::{Provenance, Purpose, Records, ServedState};
+use crate::cache::{Purpose, Records, ServedState};
 use crate::error::Result;
 use crate::identifiers::DatasetId;
 use crate::loader::{Loaded, VersionLoader};
@@ -14,29 +12,17 @@ use crate::log::LogEntry;
 use crate::log::position::LogPosition;
 use crate::workers;
 
-/// Tells whether a record with this `key` is for the consumers of `ring`, or for those at one place in it.
-pub(in crate::consumer) fn is_key_of_ring(key: &str, ring: &str) -> bool {
-    let is_place = |rest: &str| rest.strip_prefix('\u{1}').is_some_and(|place| place.parse::<u16>().is_ok());
-    key.strip_prefix(ring).is_some_and(|rest| rest.is_empty() || is_place(rest))
-}
-
 impl Follower {
     /// Loads the state that the host served last, or the fallback if this program refuses that state or died of it.
-    ///
-    /// If the state may come from a copy of the dataset, the store gets the time `patience` to rule it out.
-    pub(in crate::consumer) async fn warm_start(&mut self, patience: Duration) -> Result<()> {
+    pub(in crate::consumer) async fn warm_start(&mut self) -> Result<()> {
         let keys = vec![self.identity.ring.clone(), self.place_key()];
-        let Some((record, last, provenance)) = self.reopen(keys).await? else { return Ok(()) };
-        if provenance == Provenance::Unknown && Box::pin(self.is_ruled_out(&record, patience)).await {
-            return Ok(());
-        }
+        let Some((record, last)) = self.reopen(keys).await? else { return Ok(()) };
         self.record_key = record.ring.clone();
-        if !self.resume(&record, last, provenance).await?
-            && let Some((older, fallback, provenance)) = self.reopen(vec![self.fallback_key()]).await?
+        if !self.resume(&record, last).await?
+            && let Some((older, fallback)) = self.reopen(vec![self.fallback_key()]).await?
             && older.manifest.version < record.manifest.version
-            && (provenance == Provenance::Own || !Box::pin(self.is_ruled_out(&older, patience)).await)
         {
-            self.resume(&older, fallback, provenance).await?;
+            self.resume(&older, fallback).await?;
         }
         self.reserve().await;
         self.tell_fleet(None);
@@ -44,7 +30,7 @@ impl Follower {
     }
 
     /// Serves a recorded state if the program accepts it. Returns whether it does.
-    async fn resume(&mut self, record: &ServedState, loaded: Loaded, provenance: Provenance) -> Result<bool> {
+    async fn resume(&mut self, record: &ServedState, loaded: Loaded) -> Result<bool> {
         self.note_attempt(record.dataset, &record.manifest);
         if self.is_fatal(record.dataset, record.manifest.version) {
             return Ok(false);
@@ -76,11 +62,6 @@ impl Follower {
         }
         self.loaded = Some(loaded);
         self.confirmed_at = record.confirmed_at;
-        // The number of an entry in the log of a copy would make the true tail look stale.
-        if provenance == Provenance::Unknown {
-            self.history.may_be_of_copy = true;
-            return Ok(true);
-        }
         self.position = LogPosition::at(record.sequence);
         self.tail.continue_at(record.sequence);
         if self.is_web() {
@@ -89,17 +70,9 @@ impl Follower {
         Ok(true)
     }
 
-    async fn reopen(&self, keys: Vec<String>) -> Result<Option<(ServedState, Loaded, Provenance)>> {
+    async fn reopen(&self, keys: Vec<String>) -> Result<Option<(ServedState, Loaded)>> {
         let loader = self.loader.clone();
-        let find = move || {
-            for provenance in [Provenance::Own, Provenance::Unknown] {
-                if let Some((record, loaded)) = last_served(&loader, provenance, &keys)? {
-                    return Ok(Some((record, loaded, provenance)));
-                }
-            }
-            Ok(None)
-        };
-        workers::run(find).await
+        workers::run(move || last_served(&loader, &keys)).await
     }
 
     /// Records the current state, so that the next start needs no network.
@@ -121,19 +94,14 @@ impl Follower {
     }
 
     /// Deletes the records of a history that was replaced. Their higher numbers would make them prevail over all new ones.
-    ///
-    /// A state of unknown provenance is recorded under its URL, now that `entry` has confirmed it.
     pub(super) async fn replace_lost_records(&mut self, entry: &LogEntry) {
-        let has_lost_records = std::mem::take(&mut self.history.has_lost_records);
-        if has_lost_records {
+        if std::mem::take(&mut self.history.has_lost_records) {
             let (entries, named) =
                 (self.tail.repaired()..=entry.sequence, entry.named_versions().collect::<Vec<_>>());
             let is_lost = move |record: &ServedState| {
                 !entries.contains(&record.sequence) || !named.contains(&record.manifest)
             };
             self.forget_records(entry.dataset, is_lost).await;
-        }
-        if std::mem::take(&mut self.history.may_be_of_copy) || has_lost_records {
             self.record().await;
         }
     }
@@ -157,7 +125,6 @@ impl Follower {
     pub(super) async fn record_as(&self, loaded: &Loaded, key: &str) {
         let follows_log = self.pinned.is_none() && !self.position.is_pinned();
         if follows_log
-            && !self.history.may_be_of_copy
             && let Err(error) =
                 self.loader.record(loaded, key, self.position.followed(), self.confirmed_at).await
         {
@@ -195,11 +162,7 @@ impl Follower {
 }
 
 /// Loads the newest usable record under the most recently used of `keys`. A record under another key may have been taken back long ago.
-fn last_served(
-    loader: &VersionLoader,
-    provenance: Provenance,
-    keys: &[String],
-) -> Result<Option<(ServedState, Loaded)>> {
+fn last_served(loader: &VersionLoader, keys: &[String]) -> Result<Option<(ServedState, Loaded)>> {
     let Some(directory) = loader.segments().state_directory() else { return Ok(None) };
     let url = loader.dataset().identity();
     let Some(dataset) = directory.dataset_at(&url)? else { return Ok(None) };
@@ -207,7 +170,7 @@ fn last_served(
         return Ok(None);
     }
     let at_url = Records { directory, url: &url, dataset };
-    let records = at_url.states(provenance)?;
+    let records = at_url.states()?;
     let key = records.iter().map(|record| &record.ring).find(|key| keys.contains(key));
     let mut records = records.iter().filter(|record| Some(&record.ring) == key);
     let types = loader.filter();

@@ -57,7 +57,7 @@ pub struct Manifest {
     pub reverse_delta: Option<BlobReference>,
     /// The ancestors without a gap, parent first; see [`Manifest::child_links`].
     pub links: Vec<ManifestLink>,
-    /// User and host of the producer, for people. Empty if an older release wrote the manifest.
+    /// User and host of the producer, for people. Empty if the manifest has none.
     pub writer: String,
     /// Why the version was published, for people. Empty if nobody said it.
     pub message: String,
@@ -89,7 +89,7 @@ pub struct TypeSummary {
     pub records: u64,
     /// Fingerprint of the records.
     pub fingerprint: Fingerprint,
-    /// How many records changed since the parent; all are added after a break. `None` if an older release wrote the manifest.
+    /// How many records changed since the parent; all are added after a break. `None` if the manifest has no counts.
     pub changes: Option<ChangeCounts>,
 }
 

@@ -117,19 +117,17 @@ impl Preparation {
         counts_before.retain(|(name, _)| parent.table(name).is_some() || !options.drop_types.contains(name));
         let random = &loader.dataset().environment().random;
         let kept = newest.manifest.as_ref().map(|manifest| manifest.patching.deltas);
-        // If the manifest is lost, so is the choice. All consumers read whole rows.
+        // If the manifest is lost, so is the choice.
         let unknown = if newest.reference.is_none() { Deltas::Fields } else { Deltas::Rows };
         let chosen = settings.deltas.or(kept).unwrap_or(unknown);
         let deltas = [kept.unwrap_or(chosen), chosen];
         let kept_parts = newest.manifest.as_ref().map(|manifest| manifest.parts.clone());
         let parts = settings.parts.or(kept_parts.as_ref().map(PartSums::count)).unwrap_or(1);
-        // Only a new dataset is packed unasked, because any other may have programs that cannot read that.
+        // A new dataset is packed unasked. Any other keeps its choice.
         let was_packed = newest.reference.is_none() || newest.has_packed_snapshots();
         let packs_rows = settings.packed_snapshots.unwrap_or(was_packed);
+        // Consumers that want the other form of rows should not have to wait for the next snapshot.
         let changes_packing = newest.reference.is_some() && packs_rows != was_packed;
-        // Consumers that refuse patches or packed rows need a version to continue from. Those that want packed
-        // rows should not have to wait for the next snapshot.
-        let needs_snapshot = deltas == [Deltas::Fields, Deltas::Rows] || changes_packing;
         let version = newest.state.version().next();
         if let Some(warning) = kept_parts.as_ref().and_then(|kept| kept.warning_of_fewer(version, parts)) {
             tracing::warn!("{warning}");
@@ -152,7 +150,7 @@ impl Preparation {
             deltas,
             parts,
             kept_parts,
-            snapshot: if needs_snapshot { SnapshotDue::Always } else { snapshot },
+            snapshot: if changes_packing { SnapshotDue::Always } else { snapshot },
             seeds: (0..SEEDS).map(|_| KeySeed(random.next_u64())).collect(),
         }
     }

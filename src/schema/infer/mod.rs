@@ -28,7 +28,6 @@ mod label;
 mod maps;
 mod names;
 mod rejection;
-mod released;
 mod shape;
 #[cfg(test)]
 mod tests;
@@ -40,7 +39,6 @@ pub use names::field_name;
 pub(crate) use names::struct_name;
 #[doc(hidden)]
 pub use rejection::Rejection;
-pub use released::{infer_with, infer_with_advice};
 pub use shape::{ListShape, MAX_MEMBERS, Member, ObjectShape, Place, Shape, Side};
 
 use super::{DeclaredType, Logical, Schema, SchemaError};

@@ -387,12 +387,3 @@ proptest! {
         prop_assert_eq!(merged.members().len(), whole.members().len());
     }
 }
-
-#[test]
-fn the_functions_of_older_releases_apply_their_options() {
-    let records = records(&[&[("zip", Integer(1010))]]);
-    let observed = Observed { type_name: "Shop", key: &[], records: &records, files: &[] };
-    let options = InferenceOptions { columns: vec![("zip".to_owned(), DeclaredType::Text)], widen: false };
-    assert_eq!(print(&infer_with(&observed, None, &options).unwrap().schema), "Shop[]{zip@0:Text}");
-    assert_eq!(print(&infer_with_advice(&observed, None, &options).unwrap().schema), "Shop[]{zip@0:Text}");
-}

@@ -169,10 +169,6 @@ pub(crate) struct Declarations {
     /// Each with whether it ignores letter case.
     pub(crate) indexes: Vec<(IndexDefinition, bool)>,
     pub(crate) intervals: Vec<IntervalDefinition>,
-    /// Whether `indexes` take addresses and networks for plain texts, as older readers of an agent do.
-    pub(crate) has_plain_addresses: bool,
-    /// Whether all runs must hold their keys, because an older reader of an agent knows no cells.
-    pub(crate) needs_keys: bool,
 }
 
 impl Declarations {

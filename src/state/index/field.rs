@@ -125,14 +125,6 @@ impl IndexField {
         }
     }
 
-    /// Takes addresses and networks for plain texts.
-    pub(super) fn ignore_addresses(&mut self) {
-        if self.has_addresses() {
-            self.label = None;
-            self.layout += " as text";
-        }
-    }
-
     pub(super) fn has_addresses(&self) -> bool {
         matches!(self.label, Some(Logical::Ip | Logical::Network))
     }

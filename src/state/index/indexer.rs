@@ -41,7 +41,7 @@ impl Indexer {
         if let Some(at) = (0..names.len()).find(|at| names[..*at].contains(&names[*at])) {
             return Err(Problem::DeclaredTwice.of(names[at]));
         }
-        let source = RunSource { segments, may_use_cells: !declared.needs_keys };
+        let source = RunSource { segments };
         Ok(Self { declared: Arc::new(declared), source, merges: false })
     }
 
@@ -57,7 +57,7 @@ impl Indexer {
         let definitions: Vec<_> = self.declared.indexes.iter().enumerate().collect();
         let indexes = map_few_at_once(&definitions, INDEXES_AT_ONCE, |(at, (definition, ignores_case))| {
             let earlier: Vec<_> = earlier.iter().map(|state| &state.indexes[*at]).collect();
-            let built = self.build(state, definition, self.keys(), *ignores_case, &earlier);
+            let built = self.build(state, definition, Keys::Values, *ignores_case, &earlier);
             built.map_err(|problem| problem.of(&definition.name))
         })?;
         let definitions: Vec<_> = self.declared.intervals.iter().enumerate().collect();
@@ -90,17 +90,13 @@ impl Indexer {
         budget: Budget,
     ) -> Result<(), Problem> {
         let table = &state.tables[table_index(&definition.type_name, state)?];
-        let plan = Plan::new(state.schema(), state.seed(), definition, self.keys(), ignores_case)?;
+        let plan = Plan::new(state.schema(), state.seed(), definition, Keys::Values, ignores_case)?;
         let Some(span) = Span::all(table).into_iter().find(|span| span.is_base) else { return Ok(()) };
         let keys = SpanKeys { plan: &plan, table, span: &span };
         if self.source.find(keys, &[])?.is_none() {
             self.source.build(keys, budget)?;
         }
         Ok(())
-    }
-
-    fn keys(&self) -> Keys<'static> {
-        if self.declared.has_plain_addresses { Keys::PlainAddresses } else { Keys::Values }
     }
 
     /// Returns an indexed `state` that has [no runs to merge](State::has_runs_to_merge).

@@ -64,7 +64,6 @@ pub use typed::{SortedIndex, TypedIndex};
 pub use typed_intervals::TypedIntervalIndex;
 pub use typed_key::IndexKey;
 pub use value::IndexValue;
-pub(crate) use view::INDEX_CELLS;
 
 use super::{Row, State, Table};
 use crate::part::Part;

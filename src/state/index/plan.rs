@@ -42,8 +42,6 @@ pub(super) struct Plan {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keys<'d> {
     Values,
-    /// Values, of which addresses and networks are plain texts.
-    PlainAddresses,
     Intervals(&'d IntervalDefinition),
 }
 
@@ -64,17 +62,12 @@ impl Plan {
         let structure = schema.record_type(record_type).structure;
         let fields = definition.fields.iter().map(|path| IndexField::new(&schema, structure, path));
         let mut fields = fields.collect::<Result<Vec<_>, _>>()?;
-        for field in &mut fields {
-            if ignores_case {
-                field.ignore_case();
-            }
-            if keys == Keys::PlainAddresses {
-                field.ignore_addresses();
-            }
+        if ignores_case {
+            fields.iter_mut().for_each(IndexField::ignore_case);
         }
         let axis = match keys {
             Keys::Intervals(definition) => Some(Axis::new(&schema, definition, &fields)?),
-            Keys::Values | Keys::PlainAddresses => None,
+            Keys::Values => None,
         };
         let has_labels = fields.iter().any(IndexField::rewrites_texts);
         let order = match definition.kind {
@@ -105,7 +98,7 @@ impl Plan {
     pub(super) fn recipe(&self, input: &str) -> ContentHash {
         let layouts: Vec<_> = self.fields.iter().map(|field| &field.layout).collect();
         let shape = self.axis.as_ref().map(|axis| format!("{:?} ", axis.shape)).unwrap_or_default();
-        // Earlier releases write sorted runs without a guide.
+        // The recipe says that a sorted run has a guide.
         let (order, guide) = (self.order, if self.order == KeyOrder::Sorted { "guided " } else { "" });
         ContentHash::of(format!("index {FORMAT} {guide}{shape}{order:?} {layouts:?} {input}").as_bytes())
     }

@@ -27,8 +27,6 @@ const RECENTLY_HASHED: Duration = Duration::from_secs(60);
 #[derive(Clone)]
 pub(super) struct RunSource {
     pub(super) segments: SegmentStore,
-    /// Whether the reader of the runs knows cells.
-    pub(super) may_use_cells: bool,
 }
 
 impl RunSource {
@@ -36,7 +34,7 @@ impl RunSource {
     ///
     /// A run with keys will do where cells would be built: sharing it takes less memory than a second run.
     pub(super) fn find(&self, keys: SpanKeys<'_>, earlier: &[&Index]) -> Result<Option<Run>, Problem> {
-        let forms = self.cell_layout(keys).map(Some).into_iter().chain([None]);
+        let forms = Self::cell_layout(keys).map(Some).into_iter().chain([None]);
         let forms: Vec<_> = forms.map(|cells| (recipe(keys, cells), cells)).collect();
         let run = |(recipe, cells), buckets| Some(Run { recipe, buckets, cells, span: keys.span.clone() });
         let known = earlier.iter().flat_map(|index| &index.runs).map(|run| (run.recipe, &run.buckets));
@@ -58,7 +56,7 @@ impl RunSource {
         let rows = u32::try_from(keys.span.rows()).map_err(|_| Problem::TooLarge)?;
         let (order, segments) = (keys.plan.order, &self.segments);
         let builder = RunBuilder { order, budget, segments, is_shared: is_shared(keys.span) };
-        let cells = match self.cell_layout(keys) {
+        let cells = match Self::cell_layout(keys) {
             Some(layout) if keys.are_nearly_distinct()? => Some(layout),
             _ => None,
         };
@@ -79,8 +77,8 @@ impl RunSource {
     }
 
     /// Returns `None` if the run cannot consist of cells.
-    fn cell_layout(&self, keys: SpanKeys<'_>) -> Option<CellLayout> {
-        let fits = self.may_use_cells && keys.plan.direct.is_some() && keys.plan.order != KeyOrder::Sorted;
+    fn cell_layout(keys: SpanKeys<'_>) -> Option<CellLayout> {
+        let fits = keys.plan.direct.is_some() && keys.plan.order != KeyOrder::Sorted;
         CellLayout::for_rows(keys.span.rows()).filter(|_| fits)
     }
 }
@@ -90,7 +88,6 @@ pub(super) fn is_shared(span: &Span) -> bool {
     span.is_base || span.rows() >= SHARED_ROWS
 }
 
-/// Earlier releases know no cells, and never ask for their recipes.
 fn recipe(keys: SpanKeys<'_>, cells: Option<CellLayout>) -> ContentHash {
     let form = if cells.is_some() { "cells " } else { "" };
     keys.plan.recipe(&format!("{form}{}", keys.span.names()))

@@ -13,7 +13,7 @@ use crate::state::State;
 use crate::state::view::{Files, Parts, label_word, path_word, type_word};
 
 /// The feature of views and readers that know the lines `cells`.
-pub(crate) const INDEX_CELLS: &str = "index-cells";
+const INDEX_CELLS: &str = "index-cells";
 
 impl State {
     /// Returns the line with the table of case folding, if an index ignores letter case.

@@ -65,7 +65,7 @@ impl DeferredCheck {
 impl State {
     /// Begins the check of the snapshot `object`, if shards were opened without it.
     ///
-    /// A snapshot is checked at once if it has failed on this host before, or if older releases cannot be kept from it.
+    /// A snapshot is checked at once if it has failed on this host before.
     pub(crate) fn with_deferred_check(
         self,
         object: &str,
@@ -77,8 +77,10 @@ impl State {
             .collect();
         for unchecked in &tables {
             let progress = unchecked.progress().unwrap_or(CheckProgress::NOT_BEGUN);
-            if progress == CheckProgress::Failed || !unchecked.note.begin(object, progress) {
+            if progress == CheckProgress::Failed {
                 unchecked.check(object, &|| false).map_err(|failure| failure.error)?;
+            } else {
+                unchecked.note.write(object, progress);
             }
         }
         Ok(if tables.is_empty() {
@@ -195,7 +197,7 @@ impl UncheckedTable {
             let files = self.table.mapped_sections().map(|section| &**section.segment());
             let is_local = self.segments.recheck(files, Duration::ZERO).is_err();
             if !is_local {
-                self.note.finish(object, CheckProgress::Failed);
+                self.note.write(object, CheckProgress::Failed);
             }
             CheckFailure { error, is_local }
         })
@@ -231,7 +233,7 @@ impl UncheckedTable {
         if found != expected {
             return Err(ContentError::Fingerprint { name: table.name().to_owned(), expected, found }.into());
         }
-        self.note.finish(object, CheckProgress::Summed { shards: table.base.shards().len(), sum: found });
+        self.note.write(object, CheckProgress::Summed { shards: table.base.shards().len(), sum: found });
         Ok(true)
     }
 

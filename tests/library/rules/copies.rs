@@ -63,29 +63,16 @@ async fn started(builder: ConsumerBuilder) -> String {
     served(&builder.start().await.unwrap())
 }
 
-/// Gives the records the names that release 0.2.0 uses.
-fn make_legacy(fixture: &Fixture) {
-    for file in fs::read_dir(fixture.folder.path().join("current")).unwrap().collect::<Vec<_>>() {
-        let path = file.unwrap().path();
-        fs::rename(&path, path.with_extension("")).unwrap();
-    }
-}
-
 #[tokio::test(start_paused = true)]
 async fn a_host_starts_only_with_the_state_of_its_url_semantics_35() {
-    for is_legacy in [false, true] {
-        let (fixture, copy) = forked(None).await;
-        started(on_host(&fixture, &fixture.dataset())).await;
-        if is_legacy {
-            make_legacy(&fixture);
-        }
-        for ring in ["", "canary"] {
-            assert_eq!(started(on_host(&fixture, &copy).ring(ring)).await, "copy");
-        }
-        fixture.store.answer("", Answer::Fail);
-        assert_eq!(started(on_host(&fixture, &fixture.dataset())).await, "original");
-        assert!(on_host(&fixture, &fixture.dataset()).ring("canary").start().await.is_err());
+    let (fixture, copy) = forked(None).await;
+    started(on_host(&fixture, &fixture.dataset())).await;
+    for ring in ["", "canary"] {
+        assert_eq!(started(on_host(&fixture, &copy).ring(ring)).await, "copy");
     }
+    fixture.store.answer("", Answer::Fail);
+    assert_eq!(started(on_host(&fixture, &fixture.dataset())).await, "original");
+    assert!(on_host(&fixture, &fixture.dataset()).ring("canary").start().await.is_err());
 }
 
 #[tokio::test(start_paused = true)]
@@ -94,35 +81,6 @@ async fn a_version_that_came_from_a_mirror_is_not_fetched_again() {
     started(on_host(&fixture, &mirror_of(&fixture.dataset()).await)).await;
     fixture.store.answer("snapshots/", Answer::Fail);
     assert_eq!(started(on_host(&fixture, &fixture.dataset())).await, "original");
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_legacy_record_of_a_copy_serves_only_while_the_store_is_down_semantics_35() {
-    for is_down in [false, true] {
-        let (fixture, copy) = forked(None).await;
-        let (cache, web) = Cache::before(&fixture.dataset());
-        let tail = cache.show(&fixture.dataset(), 5).await;
-        started(on_host(&fixture, &web)).await;
-        fs::remove_dir_all(fixture.folder.path().join("current")).unwrap();
-        started(on_host(&fixture, &copy)).await;
-        make_legacy(&fixture);
-        if is_down {
-            cache.answer(&tail.slice(..9));
-        }
-        let shown = Arc::new(std::sync::Mutex::new(Vec::new()));
-        let noted = Arc::clone(&shown);
-        let builder = on_host(&fixture, &web).accept(move |_, new| {
-            noted.lock().unwrap().push(cities(new)[&1].clone());
-            Ok(())
-        });
-        let consumer = builder.start().await.unwrap();
-        cache.answer(&tail);
-        sleep(Duration::from_secs(10)).await;
-        assert_eq!(*shown.lock().unwrap(), ["copy", "original"][usize::from(!is_down)..]);
-        drop(consumer);
-        cache.answer(&tail.slice(..9));
-        assert_eq!(started(on_host(&fixture, &web)).await, "original");
-    }
 }
 
 #[tokio::test(start_paused = true)]

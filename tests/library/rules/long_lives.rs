@@ -107,7 +107,7 @@ mod busy {
         fixture.operator().pin("legacy", Version(1), "").await.unwrap();
         break_at(&fixture, 2..=66).await;
         let chain = Chain::open(&fixture.dataset()).await.unwrap();
-        // Release 0.2.1 appends this without looking for gaps.
+        // A stored log may have such a pin, which was appended without a look for gaps.
         let pin = Pin {
             dataset: chain.entry().dataset,
             ring: "trial".to_owned(),

@@ -156,7 +156,7 @@ async fn the_manifest_keeps_the_choice_until_a_producer_makes_another() {
     published(producer.rollback(Version(2)).await);
     change(&mut producer, 1).await;
 
-    assert!(change(&mut start(Some(Deltas::Rows)).await, 1).await.bytes.snapshot.is_some());
+    assert!(change(&mut start(Some(Deltas::Rows)).await, 1).await.bytes.snapshot.is_none());
     assert!(change(&mut start(None).await, 1).await.bytes.snapshot.is_none());
     assert_eq!(formats(&fixture, "deltas").await, [1, 1, 2, 2, 2, 1, 1]);
     fixture.verify().await.unwrap();

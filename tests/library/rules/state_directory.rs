@@ -72,7 +72,6 @@ async fn the_version_of_a_job_that_pins_itself_stays_until_its_next_run() {
 /// `volume` in that folder. Returns the user's cache and the volume in the child, and `None` in the parent.
 fn in_child_process() -> Option<(PathBuf, PathBuf)> {
     if let Some(home) = std::env::var_os("HOME_OF_CHILD").map(PathBuf::from) {
-        hollowcast::warnings::collect(|| {});
         return Some((home.join(".cache/hollowcast"), home.join("volume")));
     }
     let home = tempfile::tempdir().unwrap();
@@ -89,10 +88,6 @@ fn service(fixture: &Fixture) -> ConsumerBuilder {
     Consumer::builder(&fixture.dataset()).wait(Wait::Never)
 }
 
-fn has_warned(text: &str) -> bool {
-    hollowcast::warnings::take().iter().any(|warning| warning.contains(text))
-}
-
 #[tokio::test(start_paused = true)]
 async fn a_consumer_uses_the_directory_of_the_variable_unless_its_code_sets_another() {
     let Some((cache, volume)) = in_child_process() else { return };
@@ -102,40 +97,17 @@ async fn a_consumer_uses_the_directory_of_the_variable_unless_its_code_sets_anot
     assert!(!volume.exists());
     service(&fixture).start().await.unwrap();
     assert!(!sections(&volume).is_empty() && !cache.exists());
-    assert!(!has_warned("HOLLOWCAST_STATE_DIR"));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_consumer_uses_the_former_directory_if_it_cannot_write_to_the_new_one() {
+async fn a_consumer_fails_if_it_cannot_write_to_the_directory_of_the_variable() {
     let Some((cache, volume)) = in_child_process() else { return };
     let fixture = Fixture::new();
     fixture.producer_with(&[(1, "Oslo")]).await;
     // Permissions would not stop root.
     fs::write(&volume, "").unwrap();
-    assert!(service(&fixture).memory(Memory::Mapped(None)).start().await.is_err());
-    service(&fixture).start().await.unwrap();
-    assert!(!sections(&cache).is_empty() && has_warned("which cannot be written"));
-
-    fs::remove_dir_all(&cache).unwrap();
-    fs::write(&cache, "").unwrap();
     let error = service(&fixture).start().await.err().unwrap().to_string();
-    assert!(error.contains(volume.to_str().unwrap()), "{error}");
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_consumer_uses_the_former_directory_if_only_that_has_a_state_semantics_24() {
-    let Some((cache, volume)) = in_child_process() else { return };
-    let fixture = Fixture::new();
-    let producer = fixture.producer_with(&[(1, "Oslo")]).await;
-    service(&fixture).memory(Memory::Mapped(Some(cache))).start().await.unwrap();
-    fixture.store.answer("", Answer::Fail);
-    assert_eq!(cities(&service(&fixture).start().await.unwrap().read()), cities(producer.state()));
-    assert!(sections(&volume).is_empty() && has_warned("has a state of places"));
-
-    fixture.store.recover();
-    service(&fixture).memory(Memory::Mapped(Some(volume))).start().await.unwrap();
-    service(&fixture).start().await.unwrap();
-    assert!(!has_warned("HOLLOWCAST_STATE_DIR"));
+    assert!(error.contains(volume.to_str().unwrap()) && !cache.exists(), "{error}");
 }
 
 mod busy {

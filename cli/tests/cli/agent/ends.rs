@@ -17,7 +17,11 @@ while read -r line; do case $line in !*) eval "${line#!}";; *) echo "$line" >&3;
 fn start(sandbox: &Sandbox) -> Reader {
     let mut parent = Command::new("sh");
     parent.args(["-c", PARENT]).arg(sandbox.program().get_program()).current_dir(sandbox.folder());
-    Reader::of_program(parent.env("HOLLOWCAST_STATE_DIR", sandbox.state_directory()), sandbox, "name shop")
+    Reader::of_program(
+        parent.env("HOLLOWCAST_STATE_DIR", sandbox.state_directory()),
+        sandbox,
+        "packed no\nname shop",
+    )
 }
 
 fn signal_agent(sandbox: &Sandbox, signal: Signal) {

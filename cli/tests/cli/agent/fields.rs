@@ -16,26 +16,9 @@ fn rolled_back() -> Sandbox {
 }
 
 #[test]
-fn a_released_reader_gets_the_list_also_after_a_restart() {
-    let sandbox = rolled_back();
-    for _ in 0..2 {
-        let mut reader = Reader::of_child(&sandbox, "");
-        assert!(!reader.view().lines.iter().any(|line| line.contains("unfilled")));
-        reader.say("ok");
-        let line = reader.line();
-        assert!(line.starts_with("unwritten 3 ") && line.contains("Item.quota"), "{line}");
-        assert_eq!(reader.line(), "done");
-        reader.say("pin 2");
-        reader.view();
-        reader.say("ok");
-        assert_eq!([reader.line(), reader.line()], ["unwritten", "done"]);
-    }
-}
-
-#[test]
 fn a_reader_that_names_fields_is_told_of_them_and_reports_them() {
     let sandbox = rolled_back();
-    let mut reader = Reader::of_child(&sandbox, "knows unfilled\nname shop");
+    let mut reader = Reader::of_child(&sandbox, "name shop");
     let lines = reader.view().lines;
     assert_eq!(lines[1..3], ["unfilled Item.Size.cm Item.quota Item.size", "reads-unfilled 3"]);
     reader.say("reads Item.Size cm\nreads Item ID any-case\nreads Item later\nok");

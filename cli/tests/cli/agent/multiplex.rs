@@ -31,7 +31,10 @@ impl Readers {
     }
 
     fn start(&mut self, number: u64, options: &str) {
-        self.say(number, &format!("hello 1\ndataset {}\npoll 3600000\n{options}\nstart", self.url));
+        self.say(
+            number,
+            &format!("hello 1\ndataset {}\npoll 3600000\npacked no\n{options}\nstart", self.url),
+        );
     }
 
     /// Skips the lines of a conversation up to one that begins with `verb`, and returns the rest of it.

@@ -85,16 +85,11 @@ fn a_second_view_of_the_same_content_names_the_packed_file() {
 }
 
 #[test]
-fn the_setting_of_the_agent_applies_only_to_readers_that_know_packed_rows() {
+fn the_setting_of_the_agent_applies_unless_the_reader_has_its_own() {
     let (sandbox, state) = (plain_dataset(), on_disk());
-    for (variable, options, expected) in [
-        ("true", "knows packed-rows", "packed"),
-        ("1", "", ""),
-        ("nonsense", "", ""),
-        ("1", "knows packed-rows\npacked no", ""),
-        ("", "knows packed-rows", ""),
-        ("0", "knows packed-rows\npacked yes", "packed"),
-    ] {
+    for (variable, options, expected) in
+        [("true", "", "packed"), ("1", "packed no", ""), ("", "", ""), ("0", "packed yes", "packed")]
+    {
         let (views, status) = settle(&mut reader(&sandbox, state.path(), variable, options));
         let is_packed = words(views.last().unwrap(), "packed").is_some();
         assert_eq!((&*status, is_packed), (expected, expected == "packed"), "{variable} {options}");
@@ -102,11 +97,9 @@ fn the_setting_of_the_agent_applies_only_to_readers_that_know_packed_rows() {
 }
 
 #[test]
-fn a_new_dataset_gives_packed_rows_only_to_readers_that_know_them() {
+fn a_new_dataset_gives_packed_rows_by_default() {
     let (sandbox, state) = (published(), on_disk());
-    for (variable, options, expected) in
-        [("", "knows packed-rows", "packed"), ("", "", ""), ("false", "knows packed-rows", "")]
-    {
+    for (variable, options, expected) in [("", "", "packed"), ("false", "", "")] {
         let (views, status) = settle(&mut reader(&sandbox, state.path(), variable, options));
         let is_packed = words(&views[0], "packed").is_some();
         assert_eq!((&*status, is_packed), (expected, expected == "packed"), "{variable} {options}");
@@ -117,7 +110,7 @@ fn a_new_dataset_gives_packed_rows_only_to_readers_that_know_them() {
 fn tmpfs_and_a_wrong_variable_fail_the_start() {
     let (sandbox, state) = (plain_dataset(), tempfile::tempdir_in("/dev/shm").unwrap());
     for (variable, reason) in [("1", "tmpfs"), ("nonsense", "HOLLOWCAST_PACKED")] {
-        let line = reader(&sandbox, state.path(), variable, "knows packed-rows").line();
+        let line = reader(&sandbox, state.path(), variable, "").line();
         assert!(line.starts_with("error invalid ") && line.contains(reason), "{line}");
     }
 }

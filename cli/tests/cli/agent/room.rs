@@ -34,8 +34,11 @@ impl Hoarder {
     fn start(options: &str) -> Self {
         let sandbox = Sandbox::new();
         publish(&sandbox, 1);
-        let reader =
-            Reader::of_program(sandbox.program().env("HOLLOWCAST_STATE_LIMIT", LIMIT), &sandbox, options);
+        let reader = Reader::of_program(
+            sandbox.program().env("HOLLOWCAST_STATE_LIMIT", LIMIT),
+            &sandbox,
+            &format!("packed no\n{options}"),
+        );
         let mut hoarder =
             Self { sandbox, reader, views: Vec::new(), version: 0, is_using: false, releases: 0 };
         hoarder.finish().unwrap();
@@ -98,7 +101,7 @@ mod busy {
 
     #[test]
     fn a_reader_is_asked_to_release_before_a_refresh_fails_semantics_24() {
-        let mut hoarder = Hoarder::start("releases\nname shop");
+        let mut hoarder = Hoarder::start("name shop");
         for version in 2..=14 {
             publish(&hoarder.sandbox, version);
             assert_eq!((hoarder.refresh(), hoarder.version), (Ok(()), version));
@@ -109,7 +112,7 @@ mod busy {
 
     #[test]
     fn a_reader_that_needed_its_old_versions_is_asked_again() {
-        let mut hoarder = Hoarder::start("releases");
+        let mut hoarder = Hoarder::start("");
         hoarder.is_using = true;
         let (failure, behind) = (hoarder.fill(), hoarder.version);
         assert!(failure.contains("mappings%20of%20old%20versions"), "{failure}");
@@ -118,15 +121,5 @@ mod busy {
         }
         hoarder.is_using = false;
         assert_eq!((hoarder.refresh(), hoarder.version), (Ok(()), behind + 1));
-    }
-
-    #[test]
-    fn an_older_reader_is_not_asked_and_follows_when_it_has_let_go() {
-        let mut hoarder = Hoarder::start("");
-        let (failure, behind) = (hoarder.fill(), hoarder.version);
-        assert!(failure.contains("mappings%20of%20old%20versions"), "{failure}");
-        hoarder.let_go();
-        let _ = hoarder.refresh();
-        assert_eq!((hoarder.version, hoarder.releases), (behind + 1, 0));
     }
 }

@@ -24,18 +24,11 @@ impl Site {
         let files = fs::read_dir(self.fixture.folder.path().join("checks")).unwrap();
         files.map(|file| file.unwrap().path()).collect()
     }
-
-    /// Returns the files and the texts of the notes in one format.
-    fn check_notes_of(&self, format: u32) -> Vec<(PathBuf, String)> {
-        let notes =
-            self.check_notes().into_iter().map(|path| (path.clone(), fs::read_to_string(path).unwrap()));
-        notes.filter(|(_, text)| text.starts_with(&format!("hollowcast check {format}\n"))).collect()
-    }
 }
 
 /// Replaces a note by one that has a wrong sum for the first shard.
-fn note_wrong_sum(path: &std::path::Path, format: u32) {
-    let lines = format!("hollowcast check {format}\nsnapshot snapshots/1\nsummed 1 {:032x}\n", 7);
+fn note_wrong_sum(path: &std::path::Path) {
+    let lines = format!("hollowcast check 2\nsnapshot snapshots/1\nsummed 1 {:032x}\n", 7);
     fs::remove_file(path).unwrap();
     fs::write(path, format!("{lines}hash {}\n", ContentHash::of(lines.as_bytes()))).unwrap();
 }
@@ -86,40 +79,13 @@ async fn a_restart_hashes_files_without_a_seal() {
 async fn a_check_continues_with_the_noted_sum() {
     let site = Site::packed(200).await;
     site.run_short_job().await;
-    note_wrong_sum(&site.check_notes_of(2)[0].0, 2);
+    note_wrong_sum(&site.check_notes()[0]);
     let consumer = site.front_end().start().await.unwrap();
     let first = consumer.state();
     drop(packed(consumer).await);
     assert!(!first.is_intact());
     let restarted = packed(site.front_end().start().await.unwrap()).await;
     assert!(restarted.read().is_intact() && site.is_sealed());
-}
-
-#[tokio::test(start_paused = true)]
-async fn the_check_of_an_older_release_begins_again_without_the_store() {
-    let site = Site::packed(200).await;
-    site.run_short_job().await;
-    for (path, _) in site.check_notes_of(1) {
-        note_wrong_sum(&path, 1);
-    }
-    for (path, _) in site.check_notes_of(2) {
-        fs::remove_file(path).unwrap();
-    }
-    site.fixture.store.answer("", Answer::Fail);
-    let consumer = packed(site.front_end().wait(Wait::Never).start().await.unwrap()).await;
-    assert!(consumer.read().is_intact() && site.is_sealed());
-}
-
-#[tokio::test(start_paused = true)]
-async fn older_releases_see_a_failure_for_each_type_until_its_slots_are_verified() {
-    let site = Site::packed(200).await;
-    let older_notes =
-        |text: &str| site.check_notes_of(1).iter().filter(|(_, note)| note.contains(text)).count();
-    site.run_short_job().await;
-    assert_eq!((older_notes("\nfailed\n"), older_notes("\nsummed ")), (2, 0));
-    packed(site.front_end().start().await.unwrap()).await;
-    // A resumed check also covers the type without records.
-    assert_eq!((older_notes("\nfailed\n"), older_notes("\nsummed ")), (0, 3));
 }
 
 #[tokio::test(start_paused = true)]

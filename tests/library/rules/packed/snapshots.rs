@@ -128,39 +128,7 @@ async fn the_dataset_keeps_the_setting_and_each_change_has_a_snapshot() {
     assert!(publish(Some(false), false, "Köln").await && publish(None, true, "Bonn").await);
     assert_eq!(formats(&fixture).await, [1, 3, 3, 3, 3, 1, 1]);
     fixture.verify().await.unwrap();
-    let warnings = warnings.lock().unwrap();
-    assert!(
-        matches!(&warnings[..], [only] if only.starts_with("from version 2 on") && only.ends_with("snapshots off"))
-    );
-}
-
-#[tokio::test]
-async fn a_new_dataset_is_packed_and_warns_only_of_an_older_consumer_that_reports() {
-    for reads_packed_snapshots in [None, Some(true), Some(false)] {
-        let (fixture, warnings) = (Fixture::new(), Arc::new(std::sync::Mutex::new(Vec::new())));
-        let told = Arc::clone(&warnings);
-        // The store dates the report by the real clock.
-        let dataset = fixture.dataset().with_environment(hollowcast::environment::Environment::default());
-        let builder = hollowcast::Producer::builder(&dataset, schema()).memory(Memory::Heap);
-        let builder = builder.warnings(move |text| told.lock().unwrap().push(text.to_owned()));
-        let mut producer = builder.start().await.unwrap();
-        if let Some(reads_packed_snapshots) = reads_packed_snapshots {
-            let mut message = capnp::message::Builder::new_default();
-            let mut report = message.init_root::<hollowcast::generated::report_capnp::report::Builder<'_>>();
-            report.set_name("shop");
-            report.set_host("edge-7");
-            report.set_dataset(&producer.state().dataset().0);
-            report.set_interval_ms(300_000);
-            report.set_reads_packed_snapshots(reads_packed_snapshots);
-            let bytes = capnp::serialize::write_message_to_words(&message);
-            dataset.put(&hollowcast::store::ObjectName::Report(7), bytes).await.unwrap();
-        }
-        published(producer.cycle(|writer| add(writer, &[(1, "Köln")])).await);
-        assert_eq!(formats(&fixture).await, [3]);
-        let warnings = warnings.lock().unwrap();
-        let named: Vec<_> = warnings.iter().map(|text| text.ends_with("are older: shop on edge-7")).collect();
-        assert_eq!(named, Vec::from_iter((reads_packed_snapshots == Some(false)).then_some(true)));
-    }
+    assert!(warnings.lock().unwrap().is_empty());
 }
 
 #[tokio::test]

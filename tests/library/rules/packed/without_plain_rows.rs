@@ -140,7 +140,6 @@ async fn damage_during_the_check_is_not_blamed_on_the_snapshot_semantics_24() {
     site.check(&consumer.read());
     assert!(site.is_sealed());
     for note in site.check_notes().iter().map(|note| fs::read_to_string(note).unwrap()) {
-        // The barrier for older releases names no snapshot.
-        assert!(!note.contains("failed") || note.contains("\nsnapshot none\n"), "{note}");
+        assert!(!note.contains("failed"), "{note}");
     }
 }
