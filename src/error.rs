@@ -1,12 +1,12 @@
 //! The error type of the library.
 
-mod redaction;
+pub(crate) mod internals;
+pub(crate) mod redaction;
 
 use std::fmt;
 
+pub(crate) use redaction::redact;
 pub use redaction::without_secrets;
-#[doc(hidden)]
-pub use redaction::{redact, redact_quoted};
 
 use crate::advice::{Message, Wording};
 use crate::fields_by_type::FieldsByType;
@@ -68,7 +68,7 @@ impl Error {
         let inner = cause.downcast_ref::<Self>();
         let message = inner.and_then(|inner| inner.message.clone());
         let lost_fields = inner.and_then(|inner| inner.lost_fields.clone());
-        let is_caused_by_input = inner.is_some_and(Self::is_caused_by_input);
+        let is_caused_by_input = inner.is_some_and(internals::ErrorInternals::is_caused_by_input);
         Self { kind, cause, message, lost_fields, is_caused_by_input }
     }
 
@@ -96,20 +96,6 @@ impl Error {
         Self { message: self.message.map(|message| Box::new(message.worded(wording))), ..self }
     }
 
-    /// Marks the error as the refusal to lose `fields`, so that their readers can be named.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn losing(self, fields: FieldsByType) -> Self {
-        Self { lost_fields: Some(Box::new(fields)), ..self }
-    }
-
-    /// Returns the fields whose loss is refused.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn lost_fields(&self) -> Option<&FieldsByType> {
-        self.lost_fields.as_deref()
-    }
-
     /// Returns the kind of the error.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
@@ -126,20 +112,6 @@ impl Error {
     #[must_use]
     pub fn downcast_ref<E: std::error::Error + 'static>(&self) -> Option<&E> {
         self.cause.downcast_ref()
-    }
-
-    /// Marks an error about options which suit the dataset, but no longer its input. That is no wrong usage.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn caused_by_input(self) -> Self {
-        Self { is_caused_by_input: true, ..self }
-    }
-
-    /// Tells whether the error has the mark of [`Error::caused_by_input`].
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_caused_by_input(&self) -> bool {
-        self.is_caused_by_input
     }
 }
 

@@ -170,6 +170,8 @@
 // Only rustdoc reads the page, so a build neither needs it nor is repeated when it changes.
 #![cfg_attr(doc, doc = include_str!("../docs/glossary.md"))]
 #![deny(unsafe_code)]
+// The traits of `internal::prelude` are never used as bounds, so callers see whether their futures are `Send`.
+#![allow(async_fn_in_trait)]
 
 pub mod advice;
 pub mod announce;
@@ -195,54 +197,38 @@ pub mod store;
 pub mod testing;
 pub mod tools;
 
-// The command line and the tests use these modules. They may change in any release.
 #[doc(hidden)]
-pub mod agent;
-#[doc(hidden)]
-pub mod cache;
-#[doc(hidden)]
-pub mod format;
-#[rustfmt::skip]
-#[allow(missing_docs, unreachable_pub, unsafe_code, clippy::all, clippy::pedantic, rustdoc::all)]
-#[doc(hidden)]
-pub mod generated;
-#[doc(hidden)]
-pub mod index;
-#[doc(hidden)]
-pub mod loader;
-#[doc(hidden)]
-pub mod log;
-#[doc(hidden)]
-pub mod mirror;
-#[doc(hidden)]
-pub mod omitted;
-#[doc(hidden)]
-pub mod reload;
-#[doc(hidden)]
-pub mod rules;
-#[doc(hidden)]
-pub mod segment;
-#[doc(hidden)]
-pub mod tasks;
-#[doc(hidden)]
-pub mod unfilled;
-#[doc(hidden)]
-pub mod warnings;
-#[doc(hidden)]
-pub mod wire;
-#[doc(hidden)]
-pub mod workers;
+pub mod internal;
 
+mod agent;
+mod cache;
+mod format;
+#[rustfmt::skip]
+#[allow(dead_code, missing_docs, unreachable_pub, unsafe_code, clippy::all, clippy::pedantic, rustdoc::all)]
+mod generated;
 mod digest;
 mod fields_by_type;
+mod index;
 mod json_text;
 mod keys;
 mod lines;
 mod listeners;
+mod loader;
+mod log;
+mod mirror;
+mod omitted;
 mod part;
+mod reload;
+mod rules;
+mod segment;
 mod small_message;
+mod tasks;
+mod unfilled;
 #[cfg(test)]
 mod waiting;
+mod warnings;
+mod wire;
+mod workers;
 
 pub mod dynamic {
     //! Reads and writes records whose schema is known only at run time.
@@ -298,5 +284,3 @@ pub use retention::{Retention, RetentionPolicy};
 pub use schema::Schema;
 pub use state::State;
 pub use store::{Dataset, Store};
-#[doc(hidden)]
-pub use workers::on_one_thread;

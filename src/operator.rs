@@ -15,6 +15,7 @@
 //! ```
 
 mod checked_unpin;
+pub(crate) mod internals;
 mod unpin_warnings;
 
 use std::ffi::OsStr;
@@ -34,6 +35,7 @@ use crate::log::{
 };
 pub use crate::log::{EntryKind, Hold, HoldReason, LogEntry, ManifestReference, SnapshotReference, Target};
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 use checked_unpin::refusal_of_unpin;
 
 /// How far a time may be ahead of this host's clock, which may be behind the producer's.
@@ -69,13 +71,6 @@ impl Operator {
     pub fn new(dataset: &Dataset, by: impl Into<String>) -> Self {
         let warn = Arc::new(|text: &str| tracing::warn!("{text}"));
         Self { announcer: Announcer::new(dataset), log: Log::new(dataset.clone(), by), warn }
-    }
-
-    /// Passes warnings to `warn`, and not to the log of the program.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn warnings(self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self {
-        Self { warn: Arc::new(warn), ..self }
     }
 
     /// Returns the number of the version that `name` stands for in a pin or a rollback.

@@ -41,13 +41,14 @@ mod word_buffer;
 #[forbid(unsafe_code)]
 mod words;
 
-pub use error::SegmentError;
+pub(crate) use error::SegmentError;
 pub(crate) use mapped_file::{MappedFile, release_file};
 pub(crate) use system::{MappedWords, exit_status, map_range, prefetch};
 use system::{map_file, populate, resident_bytes};
-pub use word_buffer::WordBuffer;
+
+pub(crate) use word_buffer::WordBuffer;
 pub(crate) use word_buffer::{map_zeros, short_lived_bytes};
-pub use words::Words;
+pub(crate) use words::Words;
 
 #[cfg(target_endian = "big")]
 compile_error!("sections are little-endian and read in place: big-endian machines are not supported");
@@ -298,7 +299,7 @@ unsafe impl ReaderArena for Segment {
 pub(crate) type AnyRecord = capnp::schema_capnp::field::Owned;
 
 /// A list of records in a segment. The list is located and checked once, so that access to a record needs only arithmetic.
-pub struct RecordList {
+pub(crate) struct RecordList {
     /// Contains references to `segment`. They dangle while `self` is dropped after its segment was freed, which is undefined behaviour for plain
     /// references even if nobody uses them, but not inside of `MaybeUninit`.
     list: MaybeUninit<struct_list::Reader<'static, AnyRecord>>,
@@ -316,7 +317,7 @@ impl RecordList {
     ///
     /// # Errors
     /// An error of Cap'n Proto if the field does not point to a list of structs in the message.
-    pub fn new(segment: Arc<Segment>, list_field: u16) -> capnp::Result<Self> {
+    pub(crate) fn new(segment: Arc<Segment>, list_field: u16) -> capnp::Result<Self> {
         // SAFETY: `segment` is moved into `Self` and stays there, so the `Segment` is valid, and at the same address, as long as `Self`. Only `list`
         // uses the reader that is derived from `pinned`, with the lifetime of `&self`. Nobody can get a `&mut Segment`, as `Self` never lends its
         // `Arc` mutably.
@@ -328,27 +329,21 @@ impl RecordList {
     /// Returns the number of rows, including unused slots.
     #[must_use]
     #[inline]
-    pub fn len(&self) -> u32 {
+    pub(crate) fn len(&self) -> u32 {
         self.list().len()
-    }
-
-    /// Tells whether there are no rows.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.len() == 0
     }
 
     /// Returns the segment of the list.
     #[must_use]
     #[inline]
-    pub fn segment(&self) -> &Arc<Segment> {
+    pub(crate) fn segment(&self) -> &Arc<Segment> {
         &self.segment
     }
 
     /// Returns row `row` as a generated reader of `T`; `None` if there is no such row.
     #[must_use]
     #[inline]
-    pub fn get<T: OwnedStruct>(&self, row: u32) -> Option<T::Reader<'_>> {
+    pub(crate) fn get<T: OwnedStruct>(&self, row: u32) -> Option<T::Reader<'_>> {
         Some(self.list().try_get(row)?.into_internal_struct_reader().into())
     }
 

@@ -24,7 +24,7 @@
 //! Versions have 20 decimal digits and attempts 16 hexadecimal ones, so that names sort as numbers do.
 //!
 //! A store must have two properties: exactly one of several racing creates of an object succeeds, and a LIST shows every completed
-//! write. [`ensure_supported`] tests stores that are not known to have both.
+//! write. Writers test the stores that are not known to have both.
 
 pub(crate) mod aborts;
 mod answer;
@@ -33,35 +33,35 @@ mod body;
 mod clients;
 mod cloud;
 pub mod conformance;
-mod dataset;
-mod datasets;
-mod error;
+pub(crate) mod dataset;
+pub(crate) mod datasets;
+pub(crate) mod error;
 mod failure;
-#[doc(hidden)]
-pub mod faulty;
-mod fitness;
-mod foreign;
+pub(crate) mod faulty;
+pub(crate) mod fitness;
+pub(crate) mod foreign;
+pub(crate) mod internals;
 mod listing;
 mod local;
 mod login;
 mod mirrored;
-mod name;
-mod objects;
+pub(crate) mod name;
+pub(crate) mod objects;
 mod outage;
 #[cfg(feature = "__proxy")]
-mod proxy;
+pub(crate) mod proxy;
 mod read_ahead;
 mod reference;
 mod retry;
 mod rules;
-mod settings;
+pub(crate) mod settings;
 mod throttle;
 #[cfg(feature = "web")]
 mod timeouts;
 mod traffic;
-mod trust;
-mod url;
-mod web;
+pub(crate) mod trust;
+pub(crate) mod url;
+pub(crate) mod web;
 
 use std::ffi::OsStr;
 use std::sync::Arc;
@@ -76,28 +76,15 @@ pub use aborts::uploads_aborted;
 pub use answer::Cause;
 pub use dataset::Dataset;
 pub use error::StoreError;
-#[doc(hidden)]
-pub use failure::Failure;
+pub(crate) use failure::Failure;
 pub use fitness::Writers;
-#[doc(hidden)]
-pub use fitness::{ensure_supported, probe_create_if_absent};
-#[doc(hidden)]
-pub use foreign::{ForeignFile, ForeignFiles};
-#[doc(hidden)]
-pub use name::{ObjectKind, ObjectName};
-#[doc(hidden)]
-pub use objects::{CreateOutcome, ListedObject};
+pub(crate) use fitness::ensure_supported;
+pub(crate) use name::{ObjectKind, ObjectName};
+pub(crate) use objects::{CreateOutcome, ListedObject};
 #[cfg(feature = "__proxy")]
-#[doc(hidden)]
-pub use proxy::Proxy;
+pub(crate) use proxy::Proxy;
 pub use reference::ManifestReference;
 pub use retry::RetryOptions;
-#[doc(hidden)]
-pub use settings::SETTING_PREFIX;
-#[doc(hidden)]
-pub use url::refuse_foreign_path;
-#[doc(hidden)]
-pub use web::WebServer;
 
 use crate::error::Result;
 use crate::identity::variable;
@@ -223,13 +210,6 @@ impl Store {
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url
-    }
-
-    /// Describes where the credentials for a cloud come from, without any secret.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn credential_source(&self) -> Option<&str> {
-        self.credential_source.as_deref()
     }
 
     /// The client that sends the requests.

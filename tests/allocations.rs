@@ -6,8 +6,8 @@ use std::cell::Cell;
 use hollowcast::collections::{MapView, SetView};
 use hollowcast::consumer::{Memory, Packing};
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
-use hollowcast::format::sections::packed::{self, PackedRows, UnpackedRow, Wanted};
-use hollowcast::segment::Segment;
+use hollowcast::internal::format::sections::packed::{self, PackedRows, UnpackedRow, Wanted};
+use hollowcast::internal::segment::Segment;
 use hollowcast::state::{IndexDefinition, IntervalDefinition, RowBuffer};
 use hollowcast::{Consumer, Producer, Schema, Store};
 

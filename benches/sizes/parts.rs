@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use hollowcast::consumer::Memory;
-use hollowcast::loader::{Chain, Loaded, VersionLoader};
+use hollowcast::internal::loader::{Chain, Loaded, VersionLoader};
 use hollowcast::schema::TypeFilter;
 use hollowcast::{Dataset, Part, Producer, Schema, Version};
 use hollowcast_measure::dataset::published;

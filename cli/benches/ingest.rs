@@ -8,10 +8,10 @@
 use std::sync::Mutex;
 use std::time::Instant;
 
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::{Observed, infer};
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::StructReader;
 use hollowcast_records::ingest::{Order, Source, encode, observe};
 
 use movies::write_movies;

@@ -7,9 +7,9 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::Args;
-use hollowcast::cache::StateSetting;
 use hollowcast::error::without_secrets;
-use hollowcast::log::liveness::TakeoverPolicy;
+use hollowcast::internal::cache::StateSetting;
+use hollowcast::internal::log::liveness::TakeoverPolicy;
 use hollowcast::{Dataset, Store};
 pub(crate) use hollowcast_cli_common::time::positive_time;
 

@@ -4,7 +4,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::Result;
 use hollowcast::Dataset;
-use hollowcast::announce::{Bus, InProcessBus, flush};
+use hollowcast::announce::{Bus, InProcessBus};
+use hollowcast::internal::announce::flush;
 pub(crate) use hollowcast_cli_common::bus::open_url;
 
 use crate::arguments::Common;

@@ -55,7 +55,7 @@ pub fn run(version: &'static str) -> ExitCode {
     let CommandLine { common, command } = parsed(&matches);
     parsed::<StateFlags>(&matches).apply();
     if command.has_own_datasets() {
-        hollowcast::signing::ignore_defaults();
+        hollowcast::internal::signing::ignore_defaults();
     } else {
         parsed::<SigningFlags>(&matches).apply();
     }

@@ -3,7 +3,8 @@
 use std::error::Error as _;
 use std::{env, thread};
 
-use hollowcast::{Result, workers};
+use hollowcast::Result;
+use hollowcast::internal::workers;
 use rayon::ThreadPoolBuilder;
 use tokio::runtime::Runtime;
 

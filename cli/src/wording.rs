@@ -2,6 +2,7 @@
 
 use hollowcast::advice::Message;
 use hollowcast::error::without_secrets;
+use hollowcast::internal::prelude::*;
 use hollowcast_records::internal::shell::{for_shell, quoted};
 
 use crate::arguments::Common;
@@ -34,7 +35,7 @@ pub(crate) fn dataset_arguments(url: String, common: &Common) -> String {
             words.push(format!("--store-option={key}={}", without_secrets(value)));
         }
     }
-    let [trust, _] = hollowcast::signing::defaults();
+    let [trust, _] = hollowcast::internal::signing::defaults();
     let trust =
         trust.filter(|file| std::env::var_os("HOLLOWCAST_TRUST").as_deref() != Some(file.as_os_str()));
     words.extend(trust.map(|file| format!("--trust={}", file.display())));

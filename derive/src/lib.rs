@@ -59,7 +59,7 @@ fn expand(mut input: DeriveInput) -> Result<TokenStream> {
     Ok(quote! {
         #(#warnings)*
         const _: () = {
-            use ::hollowcast::record::{self as __record, private as __private};
+            use ::hollowcast::{internal::derive as __private, record as __record};
             #items
         };
     })

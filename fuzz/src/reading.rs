@@ -3,10 +3,10 @@
 use anyhow::{Context, Result};
 use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder, Memory, Wait};
 use hollowcast::dynamic::DynamicValue;
+use hollowcast::internal::wire::CopyPlans;
 use hollowcast::state::{IndexDefinition, IndexValue, Table};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::tools::{Difference, TypeStats};
-use hollowcast::wire::CopyPlans;
 use hollowcast::{Consumer, Dataset, State, Version};
 use hollowcast_records::{RecordKey, record_json};
 

@@ -9,11 +9,12 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result};
 use hollowcast::environment::{Environment, PausableClock, SeededRandom};
-use hollowcast::format::{
+use hollowcast::identifiers::ContentHash;
+use hollowcast::internal::format::{
     BlobHeader, BlobKind, BlobReference, Manifest, ManifestReference, PREAMBLE_LENGTH, Preamble, head_length,
 };
-use hollowcast::identifiers::ContentHash;
-use hollowcast::store::{ObjectKind, ObjectName};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::{ObjectKind, ObjectName};
 use hollowcast::{Dataset, Store, Version};
 
 /// The only type.
@@ -130,7 +131,7 @@ impl Sample {
 
     /// Runs `work` on the dataset, on one thread and on simulated time.
     pub(crate) fn run(&self, work: impl AsyncFnOnce(&Dataset) -> Result<()> + Send) -> Result<()> {
-        hollowcast::on_one_thread(|| {
+        hollowcast::internal::workers::on_one_thread(|| {
             let work = Box::pin(async { work(&self.dataset().await?).await });
             finish(work)
         })

@@ -5,9 +5,10 @@ use std::error::Error;
 use std::time::Duration;
 
 use hollowcast::consumer::{PollOptions, Wait};
+use hollowcast::internal::warnings;
 use hollowcast::record::Keyed;
 use hollowcast::state::FromRow;
-use hollowcast::{Consumer, Dataset, Record, warnings};
+use hollowcast::{Consumer, Dataset, Record};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -4,10 +4,11 @@ use std::ffi::OsStr;
 
 use futures::future::BoxFuture;
 use hollowcast::advice::{Advice, command_line};
-use hollowcast::fleet::Demand;
+use hollowcast::internal::derive::{Description, continued};
+use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, CycleOutcome, ProducerBuilder, Writer};
 use hollowcast::record::Keyed;
-use hollowcast::record::private::{Description, continued};
 use hollowcast::{Dataset, Producer, Result, Schema, Version};
 use rayon::prelude::*;
 

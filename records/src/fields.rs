@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use hollowcast::Result;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{FieldPath, Schema};
 use hollowcast::state::Row;
 use hollowcast::tools::json::{FieldDifference, JsonPrinter};

@@ -1,9 +1,10 @@
 //! The order of records by key.
 
 use hollowcast::Result;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::KeyKind;
 use hollowcast::schema::Logical;
 use hollowcast::state::{Row, Table};
-use hollowcast::wire::KeyKind;
 
 /// Returns the sort key of a record: numbers and logical types sort by value and other texts by their bytes, field after field.
 ///

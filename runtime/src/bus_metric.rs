@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::announce::{Bus, FLUSH_TIMEOUT};
-use hollowcast::{Dataset, tasks};
+use hollowcast::Dataset;
+use hollowcast::announce::Bus;
+use hollowcast::internal::announce::FLUSH_TIMEOUT;
+use hollowcast::internal::tasks;
 use prometheus::GaugeVec;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;

@@ -3,7 +3,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use hollowcast::loader::{Chain, try_cold_start};
+use hollowcast::internal::loader::{Chain, try_cold_start};
 use hollowcast::{Dataset, Error, ErrorKind, Result, Version};
 
 /// The most bytes that are downloaded for each served version. Of larger versions, only the start and the end

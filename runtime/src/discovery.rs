@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Dataset, Error, Result, Store};
 use tokio::time::Instant;
 

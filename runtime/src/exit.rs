@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use anyhow::Error;
+use hollowcast::ErrorKind;
 use hollowcast::advice::Message;
 use hollowcast::consumer::ConsumerError;
 use hollowcast::error::Classify;
-use hollowcast::loader::LoadError;
-use hollowcast::{ErrorKind, tasks};
+use hollowcast::internal::loader::LoadError;
+use hollowcast::internal::tasks;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 

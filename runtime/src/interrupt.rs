@@ -4,8 +4,9 @@ use std::future::pending;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use hollowcast::Consumer;
+use hollowcast::internal::tasks;
 use hollowcast::store::uploads_aborted;
-use hollowcast::{Consumer, tasks};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -58,12 +59,12 @@ pub async fn unless_interrupted<T>(follows: bool, command: impl Future<Output = 
 
 /// Leaves the fleet, has the command dropped, and waits until its uploads are aborted.
 async fn clean_up(follows: bool, interrupt: oneshot::Sender<oneshot::Sender<()>>) {
-    hollowcast::fleet::expect_end();
+    hollowcast::internal::fleet::expect_end();
     log_queue::STDERR.start(std::io::stderr());
     if !follows {
         message("interrupted");
     }
-    hollowcast::fleet::leave_starting().await;
+    hollowcast::internal::fleet::leave_starting().await;
     if let Some(consumer) = MEMBER.get().and_then(Weak::upgrade) {
         consumer.leave().await;
     }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use hollowcast::tasks::log_fields;
+use hollowcast::internal::tasks::log_fields;
 use serde_json::Value;
 use tracing::{Event, Subscriber};
 use tracing_subscriber::fmt::format::{Format, Json, JsonFields, Writer};

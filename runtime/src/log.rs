@@ -6,7 +6,8 @@ use std::fmt::Display;
 use std::io::{self, IsTerminal, Write, stderr};
 
 use hollowcast::advice::Message;
-use hollowcast::error::redact;
+use hollowcast::internal::error::redact;
+use hollowcast::internal::prelude::*;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind, Write};
 use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
-use hollowcast::{tasks, warnings};
+use hollowcast::internal::{tasks, warnings};
 
 /// New lines are dropped while this much waits to be written.
 const QUEUE_BYTES: usize = 1 << 20;

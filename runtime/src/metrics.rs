@@ -5,9 +5,10 @@
 use std::fmt::Write;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hollowcast::cache::CacheError;
+use hollowcast::Error;
+use hollowcast::internal::cache::CacheError;
+use hollowcast::internal::tasks;
 use hollowcast::producer::ProducerError;
-use hollowcast::{Error, tasks};
 use prometheus::core::Collector;
 use prometheus::proto::{LabelPair, Metric, MetricFamily};
 use prometheus::{GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry, TextEncoder};
@@ -235,6 +236,7 @@ pub fn assert_documented(heading: &str, metrics: &Metrics) {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

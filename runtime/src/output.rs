@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 use hollowcast::advice::{Message, escaped};
+use hollowcast::internal::prelude::*;
 use serde::Serialize;
 
 use crate::{log_queue, progress};
@@ -70,7 +71,7 @@ pub fn redacted(text: &str) -> String {
     let variables =
         std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"HOLLOWCAST_"));
     let given = std::env::args_os().chain(variables.map(|(_, value)| value));
-    hollowcast::error::redact_quoted(text, given.map(|value| value.to_string_lossy().into_owned()))
+    hollowcast::internal::error::redact_quoted(text, given.map(|value| value.to_string_lossy().into_owned()))
 }
 
 /// Prints one JSON value and a line break.

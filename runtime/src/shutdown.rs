@@ -2,7 +2,7 @@
 
 use std::io;
 
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
@@ -19,7 +19,7 @@ pub fn on_signal() -> io::Result<CancellationToken> {
                 next(signals).await;
                 // A panic must not lose the signal.
                 let _ = tasks::catch_blocking("shutdown", || {
-                    hollowcast::fleet::expect_end();
+                    hollowcast::internal::fleet::expect_end();
                     tracing::info!("shutting down");
                 });
                 requested.cancel();

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use hollowcast::Result;
-use hollowcast::mirror::{MirrorReport, is_refusal};
+use hollowcast::internal::mirror::{MirrorReport, is_refusal};
 use hollowcast_runtime::discovery::Listing;
 use prometheus::{GaugeVec, IntCounterVec};
 

@@ -9,7 +9,9 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use hollowcast::consumer::{Memory, StateDirectoryOptions};
-use hollowcast::signing::{self, Signer, key_pair};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::signing::key_pair;
+use hollowcast::signing::{self, Signer};
 use hollowcast::{Consumer, Dataset, ErrorKind};
 use hollowcast_service::configuration::Configuration;
 use hollowcast_service::metrics::Metrics;

@@ -15,11 +15,15 @@ pub fn command_line(advice: &Advice) -> String {
     }
 }
 
-impl Advice {
+/// Methods of [`Advice`] that only Hollowcast's own crates use.
+pub trait AdviceOption {
     /// Returns the flag of `hollowcast` and its value, if the advice is to pass just that.
-    #[doc(hidden)]
     #[must_use]
-    pub fn option(&self) -> Option<(&'static str, Option<String>)> {
+    fn option(&self) -> Option<(&'static str, Option<String>)>;
+}
+
+impl AdviceOption for Advice {
+    fn option(&self) -> Option<(&'static str, Option<String>)> {
         match words(self) {
             Words::Option(flag, value) => Some((flag, value)),
             Words::Sentence(_) => None,

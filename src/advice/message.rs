@@ -49,27 +49,6 @@ impl Message {
         self
     }
 
-    /// Declares that the facts quote only keys, cells and the names of columns. [`Message::redacted`] leaves them alone.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn into_data(mut self) -> Self {
-        for part in &mut self.parts {
-            part.is_data = true;
-        }
-        self
-    }
-
-    /// Returns the text after `redact` has hidden the secrets in all but the advice and the [data](Message::into_data).
-    #[doc(hidden)]
-    #[must_use]
-    pub fn redacted(&self, redact: fn(&str) -> String) -> String {
-        let shown = |parts: &[Part]| {
-            let text: String = parts.iter().map(|part| part.text.as_str()).collect();
-            if parts[0].is_data { text } else { redact(&text) }
-        };
-        self.parts.chunk_by(|one, next| one.is_data == next.is_data).map(shown).collect()
-    }
-
     /// Words the advice for a front end. The facts stay as they are.
     #[must_use]
     pub fn worded(mut self, wording: Wording) -> Self {
@@ -79,6 +58,34 @@ impl Message {
             }
         }
         self
+    }
+}
+
+/// Methods of [`Message`] that only Hollowcast's own crates use.
+pub trait MessageInternals {
+    /// Declares that the facts quote only keys, cells and the names of columns. [`Message::redacted`] leaves them alone.
+    #[must_use]
+    fn into_data(self) -> Self;
+
+    /// Returns the text after `redact` has hidden the secrets in all but the advice and the [data](Message::into_data).
+    #[must_use]
+    fn redacted(&self, redact: fn(&str) -> String) -> String;
+}
+
+impl MessageInternals for Message {
+    fn into_data(mut self) -> Self {
+        for part in &mut self.parts {
+            part.is_data = true;
+        }
+        self
+    }
+
+    fn redacted(&self, redact: fn(&str) -> String) -> String {
+        let shown = |parts: &[Part]| {
+            let text: String = parts.iter().map(|part| part.text.as_str()).collect();
+            if parts[0].is_data { text } else { redact(&text) }
+        };
+        self.parts.chunk_by(|one, next| one.is_data == next.is_data).map(shown).collect()
     }
 }
 

@@ -20,9 +20,9 @@
 //!
 //! A remedy that is the same everywhere, such as "create the file again" or a command for operators, is plain text.
 
-mod command_line;
+pub(crate) mod command_line;
 mod escape;
-mod message;
+pub(crate) mod message;
 
 pub use command_line::command_line;
 pub use escape::escaped;

@@ -7,6 +7,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::hello::number;
 use crate::consumer::Consumer;
+use crate::consumer::internals::ConsumerInternals;
 use crate::identifiers::Version;
 
 /// The most complaints that queue. A reader may complain about each of its own requests, but only the first complaint counts.

@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::lines::{Input, Output, next};
+use crate::consumer::builder::ConsumerBuilderInternals;
+use crate::consumer::builder::settings::ApplySettings;
 use crate::consumer::{ConsumerBuilder, ConsumerSettings, Meter};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;

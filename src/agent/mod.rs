@@ -24,6 +24,7 @@ pub use program::Program;
 
 use crate::announce::BusStatus;
 use crate::cache::{CacheError, is_shortage};
+use crate::consumer::internals::ConsumerInternals;
 use crate::consumer::{Consumer, ConsumerBuilder, Family, Meter, Packing, Refresh, RefreshListener};
 use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result, redact};
@@ -60,7 +61,6 @@ pub fn converse<'a>(
 }
 
 /// As [`converse`], but `program` may ask for several conversations.
-#[doc(hidden)]
 pub fn converse_with_parent<'a>(
     program: Arc<Program>,
     input: impl AsyncRead + Send + Unpin + 'a,

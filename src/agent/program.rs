@@ -20,7 +20,6 @@ const ORDERLY: [i32; 5] = [0, 2, 15, 130 << 8, 143 << 8];
 static PROGRAMS: Mutex<Vec<Weak<Program>>> = Mutex::new(Vec::new());
 
 /// The process at the other end of conversations.
-#[doc(hidden)]
 #[derive(Default)]
 pub struct Program {
     id: Option<Pid>,

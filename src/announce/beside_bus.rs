@@ -11,6 +11,8 @@ use super::debounced::Debounced;
 use super::{Announcement, AnnouncementWatcher, FLUSH_TIMEOUT, PollOptions, StoreWatcher};
 use crate::identifiers::{Sequence, Version};
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
+use crate::store::web::WebDataset;
 
 /// Whether announcements reach a consumer.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,6 +7,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::{Announcement, announce_in_store, within_limit};
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 use crate::tasks;
 
 /// The longest time that a cycle waits for its hint. A healthy store needs less, so that even a producer that is dropped leaves its hint.

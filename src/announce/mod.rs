@@ -8,10 +8,11 @@
 //! [`conformance`] tests other implementations.
 
 mod announcement;
-mod beside_bus;
+pub(crate) mod beside_bus;
 pub mod conformance;
 mod debounced;
 mod error;
+pub(crate) mod flush;
 mod hint_writer;
 mod in_process;
 mod store;
@@ -22,24 +23,21 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 pub use announcement::Announcement;
-#[doc(hidden)]
-pub use beside_bus::BusStatus;
+pub(crate) use beside_bus::BusStatus;
 pub(crate) use beside_bus::{SharedStatus, watch};
 pub use error::AnnounceError;
+pub(crate) use flush::FLUSH_TIMEOUT;
 pub(crate) use hint_writer::HintWriter;
 pub use in_process::InProcessBus;
 pub(crate) use store::announce_in_store;
 pub use store::{PollOptions, StoreWatcher};
 
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 /// The longest time that a producer waits for an announcement, or for a note about a refusal. Both are only information.
 /// The version is released already, and consumers also poll.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
-
-#[doc(hidden)]
-/// The longest wait for a queued announcement. It leaves a client time to give up on a frozen server and to try another one.
-pub const FLUSH_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Carries announcements from producers to consumers.
 #[async_trait]
@@ -118,22 +116,5 @@ pub(crate) async fn within_limit(
         () = dataset.environment().clock.sleep(PATIENCE) => {
             tracing::warn!("log entry {sequence} could not be announced in {PATIENCE:?}");
         }
-    }
-}
-
-/// Waits for the queued announcements of a command that has done its work. A failure is only logged.
-#[doc(hidden)]
-pub async fn flush(bus: &dyn Bus) {
-    let mut flushed = bus.flush();
-    // Either nothing was queued, or the refusal has been logged already.
-    if tokio::time::timeout(Duration::from_millis(100), &mut flushed).await.is_ok() {
-        return;
-    }
-    match tokio::time::timeout(FLUSH_TIMEOUT, flushed).await {
-        Ok(Ok(())) => tracing::warn!("the announcement was delivered after a delay"),
-        Ok(Err(error)) => tracing::warn!(%error, "the announcement was not delivered"),
-        Err(_) => tracing::warn!(
-            "the announcement was not delivered in {FLUSH_TIMEOUT:?}; consumers find the change when they poll the store"
-        ),
     }
 }

@@ -9,6 +9,9 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 
 use super::{AnnounceError, Announcement, AnnouncementWatcher};
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, ObjectName, StoreError};
 
 /// Writes an announcement to the object `hints/announced` of `dataset`.
@@ -158,6 +161,7 @@ mod tests {
     use super::*;
     use crate::identifiers::Sequence;
     use crate::store::faulty::{Faults, FaultyStore, environment};
+    use crate::store::objects::DatasetObjects;
 
     struct StoreBus(Arc<FaultyStore>);
 

@@ -42,21 +42,18 @@ impl StateDirectory {
     }
 
     /// Tells whether a reader of a `/*` has retired `dataset`, and none has found it in the store since.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_retired(&self, dataset: &Dataset) -> bool {
         self.retired_path(dataset).exists()
     }
 
     /// Records that `dataset` was deleted. A consumer that names it can still start from this directory.
-    #[doc(hidden)]
     pub fn note_retired(&self, dataset: &Dataset) -> Result<(), CacheError> {
         self.ensure_exists()?;
         self.write_file(&self.retired_path(dataset), b"")
     }
 
     /// Records that a retired dataset was loaded from the store again.
-    #[doc(hidden)]
     pub fn note_restored(&self, dataset: &Dataset) -> Result<(), CacheError> {
         let path = self.retired_path(dataset);
         match fs::remove_file(&path) {

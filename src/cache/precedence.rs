@@ -69,19 +69,26 @@ impl Store {
     pub(crate) fn state_sources(&self) -> StateSources<'_> {
         StateSources { store: self, variable: &variable }
     }
+}
 
+/// Methods of [`Store`] that only Hollowcast's own crates use.
+pub trait StoreStateSettings {
     /// Returns the options of the state directory for the datasets of this store.
     ///
     /// # Errors
     /// `Invalid` if a setting is wrong.
-    #[doc(hidden)]
-    pub fn state_options(&self) -> Result<StateDirectoryOptions> {
+    fn state_options(&self) -> Result<StateDirectoryOptions>;
+
+    /// Tells whether consumers pack their rows by default.
+    fn packs_rows(&self) -> Result<bool>;
+}
+
+impl StoreStateSettings for Store {
+    fn state_options(&self) -> Result<StateDirectoryOptions> {
         self.state_sources().options()
     }
 
-    /// Tells whether consumers pack their rows by default.
-    #[doc(hidden)]
-    pub fn packs_rows(&self) -> Result<bool> {
+    fn packs_rows(&self) -> Result<bool> {
         Ok(self.state_sources().packs_rows()? == Some(true))
     }
 }

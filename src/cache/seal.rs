@@ -13,7 +13,7 @@ use std::fmt;
 use super::SectionName;
 
 /// Version of the structural checks. It is raised when they become stricter; sections with an older seal are then verified again.
-pub const VERIFIER_VERSION: u32 = 1;
+pub(crate) const VERIFIER_VERSION: u32 = 1;
 
 /// The seal of a section, stored as lines of text.
 #[derive(Clone, Debug, PartialEq, Eq)]

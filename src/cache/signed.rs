@@ -10,20 +10,12 @@ use super::{CacheError, Memory, SectionName, SegmentStore, StateDirectory, State
 use crate::error::Result;
 use crate::identifiers::ContentHash;
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 pub(super) const SIGNED: &str = "signed";
 const GENERATION: &str = "generation";
 
 impl Memory {
-    /// Opens the store for the sections of `dataset`, which depends on whether its signatures are checked.
-    ///
-    /// # Errors
-    /// As [`Memory::open`] and [`Dataset::checks_signatures`].
-    #[doc(hidden)]
-    pub fn open_for(&self, dataset: &Dataset, options: StateDirectoryOptions) -> Result<SegmentStore> {
-        self.open_with_limit(dataset, options, dataset.store().state_sources().limit(None)?)
-    }
-
     /// As [`Memory::open_for`], with this hard `limit` instead of the dataset's.
     pub(crate) fn open_with_limit(
         &self,
@@ -37,6 +29,21 @@ impl Memory {
             Some(directory) => Ok(SegmentStore::mapped(directory.open_signed()?)),
             None => Ok(segments),
         }
+    }
+}
+
+/// Methods of [`Memory`] that only Hollowcast's own crates use.
+pub trait OpenMemory {
+    /// Opens the store for the sections of `dataset`, which depends on whether its signatures are checked.
+    ///
+    /// # Errors
+    /// As [`Memory::open`] and [`Dataset::checks_signatures`].
+    fn open_for(&self, dataset: &Dataset, options: StateDirectoryOptions) -> Result<SegmentStore>;
+}
+
+impl OpenMemory for Memory {
+    fn open_for(&self, dataset: &Dataset, options: StateDirectoryOptions) -> Result<SegmentStore> {
+        self.open_with_limit(dataset, options, dataset.store().state_sources().limit(None)?)
     }
 }
 

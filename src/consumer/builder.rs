@@ -3,7 +3,7 @@
 #[cfg(feature = "derive")]
 mod derived;
 mod host;
-mod settings;
+pub(crate) mod settings;
 mod start;
 
 use std::collections::BTreeMap;
@@ -227,25 +227,6 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Says that no lookup of the program reads a plain row, as in all front ends.
-    ///
-    /// Rows are then packed by default if the dataset has packed snapshots, and such a snapshot is served at the
-    /// start before its fingerprints are checked. Plain rows are written only when something reads them.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn unpacks_lookups(mut self) -> Self {
-        self.reads = Reads::FrontEnd { defers_check: true };
-        self
-    }
-
-    /// As [`ConsumerBuilder::unpacks_lookups`], but the start waits until the fingerprints are checked.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn unpacks_checked_lookups(mut self) -> Self {
-        self.reads = Reads::FrontEnd { defers_check: false };
-        self
-    }
-
     /// Sets the part of the fleet that this consumer belongs to (keeps semantics 31). Default: the variable `HOLLOWCAST_RING`, or else "", no named ring.
     #[must_use]
     pub fn ring(mut self, ring: impl Into<String>) -> Self {
@@ -304,15 +285,6 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Says that the tests only wait for another thread. They then run outside of the worker pool, where they would
-    /// hold up the searches of the program.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn tests_only_wait(mut self) -> Self {
-        self.tests_only_wait = true;
-        self
-    }
-
     /// Follows for a program in another process.
     pub(crate) fn remote(mut self, remote: Arc<dyn Remote>) -> Self {
         self.remote = Some(remote);
@@ -327,22 +299,6 @@ impl ConsumerBuilder {
 
     pub(crate) fn field_watch(&self) -> &Arc<FieldWatch> {
         &self.field_watch
-    }
-
-    /// Says that the program reads the fields of a type with these dotted names.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn name_fields(self, type_name: &str, paths: Vec<String>) -> Self {
-        self.field_watch.name_paths(FieldsByType::of_type(type_name, paths));
-        self
-    }
-
-    /// Does the same for the members of a class; see [`State::name_members`].
-    #[doc(hidden)]
-    #[must_use]
-    pub fn name_members(self, type_name: &str, paths: Vec<crate::state::MemberPath>) -> Self {
-        self.field_watch.name_members(type_name, paths);
-        self
     }
 
     /// Refuses versions that the generated type `T` cannot read, as a test of [`accept`](Self::accept).
@@ -434,15 +390,6 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Lets a restart wait for a download whatever [`wait`](Self::wait) says, for a front end whose default is not to
-    /// wait for a first version.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn waits_for_download(mut self) -> Self {
-        self.waits_for_download = true;
-        self
-    }
-
     /// Sets a fixed limit for the first refresh if the state directory has a state to serve already
     /// (keeps semantics 24).
     /// Afterwards the consumer serves that state, and the refresh continues in the background.
@@ -487,6 +434,70 @@ impl ConsumerBuilder {
     #[must_use]
     pub fn compaction(mut self, thresholds: CompactionThresholds) -> Self {
         self.compaction = thresholds;
+        self
+    }
+}
+
+/// Methods of [`ConsumerBuilder`] that only Hollowcast's own crates use.
+pub trait ConsumerBuilderInternals {
+    /// Says that no lookup of the program reads a plain row, as in all front ends.
+    ///
+    /// Rows are then packed by default if the dataset has packed snapshots, and such a snapshot is served at the
+    /// start before its fingerprints are checked. Plain rows are written only when something reads them.
+    #[must_use]
+    fn unpacks_lookups(self) -> Self;
+
+    /// As [`ConsumerBuilder::unpacks_lookups`], but the start waits until the fingerprints are checked.
+    #[must_use]
+    fn unpacks_checked_lookups(self) -> Self;
+
+    /// Says that the tests only wait for another thread. They then run outside of the worker pool, where they would
+    /// hold up the searches of the program.
+    #[must_use]
+    fn tests_only_wait(self) -> Self;
+
+    /// Says that the program reads the fields of a type with these dotted names.
+    #[must_use]
+    fn name_fields(self, type_name: &str, paths: Vec<String>) -> Self;
+
+    /// Does the same for the members of a class; see `State::name_members`.
+    #[must_use]
+    fn name_members(self, type_name: &str, paths: Vec<crate::state::MemberPath>) -> Self;
+
+    /// Lets a restart wait for a download whatever [`wait`](ConsumerBuilder::wait) says, for a front end whose default is not to
+    /// wait for a first version.
+    #[must_use]
+    fn waits_for_download(self) -> Self;
+}
+
+impl ConsumerBuilderInternals for ConsumerBuilder {
+    fn unpacks_lookups(mut self) -> Self {
+        self.reads = Reads::FrontEnd { defers_check: true };
+        self
+    }
+
+    fn unpacks_checked_lookups(mut self) -> Self {
+        self.reads = Reads::FrontEnd { defers_check: false };
+        self
+    }
+
+    fn tests_only_wait(mut self) -> Self {
+        self.tests_only_wait = true;
+        self
+    }
+
+    fn name_fields(self, type_name: &str, paths: Vec<String>) -> Self {
+        self.field_watch.name_paths(FieldsByType::of_type(type_name, paths));
+        self
+    }
+
+    fn name_members(self, type_name: &str, paths: Vec<crate::state::MemberPath>) -> Self {
+        self.field_watch.name_members(type_name, paths);
+        self
+    }
+
+    fn waits_for_download(mut self) -> Self {
+        self.waits_for_download = true;
         self
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::error::Result;
 use crate::identifiers::Version;
+use crate::state::packed::PackedRow;
 use crate::state::{KeyValues, State, Table};
 use crate::tools::{Comparison, RecordPair};
 use crate::workers;

@@ -14,6 +14,7 @@ use super::{Consumer, Shared};
 use crate::cache::{FilePressure, SegmentStore, is_at_process_limit};
 use crate::error::Result;
 use crate::loader::{DueTables, VersionLoader, catch_panic};
+use crate::state::internals::StateInternals;
 use crate::state::{Compaction, CompactionThresholds, Indexer, State};
 use crate::workers;
 
@@ -37,11 +38,15 @@ impl Compactor {
     }
 }
 
-impl Consumer {
+/// Methods of [`Consumer`] that only Hollowcast's own crates use.
+pub trait ConsumerCompaction {
     /// Tells whether a compaction or a merge of index runs is due or running. Benchmarks wait for its end.
-    #[doc(hidden)]
     #[must_use]
-    pub fn is_compacting(&self) -> bool {
+    fn is_compacting(&self) -> bool;
+}
+
+impl ConsumerCompaction for Consumer {
+    fn is_compacting(&self) -> bool {
         let (compactor, state) = (&self.shared.compactor, self.read());
         state.is_compaction_due(&compactor.thresholds_for(&state))
             || state.has_runs_to_merge()

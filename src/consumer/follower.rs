@@ -35,6 +35,8 @@ use crate::loader::{Chain, Cutoff, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
 use crate::log::{Hold, LogEntry, Signed, Tail, TailObject};
 use crate::state::{Indexer, State};
+use crate::store::dataset::DatasetInternals;
+use crate::store::web::WebDataset;
 use crate::unfilled::FieldWatch;
 pub(super) use admission::Test;
 use history::History;

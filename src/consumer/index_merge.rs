@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::Shared;
 use crate::error::Result;
+use crate::state::internals::StateInternals;
 use crate::workers;
 
 impl Shared {

@@ -13,8 +13,10 @@ pub use family::{Family, Sample};
 use super::{Consumer, Packing, Refresh, RefreshListener, Replacement, Signed};
 use crate::announce::BusStatus;
 use crate::cache::CacheError;
+use crate::consumer::internals::ConsumerInternals;
 use crate::environment::milliseconds;
 use crate::error::{Error, redact};
+use crate::store::trust::DatasetTrust;
 use definitions::{BUCKETS, METRICS};
 
 /// The state directory is listed at most this often, because it can have thousands of files.
@@ -23,7 +25,6 @@ const LISTING_PAUSE: Duration = Duration::from_secs(5);
 const COUNTING_PAUSE: u32 = 100;
 
 /// Gives the metrics that `hollowcast serve` has for a dataset. Add it to one consumer as a listener.
-#[doc(hidden)]
 #[derive(Default)]
 pub struct Meter {
     label: Option<String>,

@@ -20,19 +20,20 @@
 //! # }
 //! ```
 
-mod builder;
+pub(crate) mod builder;
 mod change;
-mod compaction;
+pub(crate) mod compaction;
 mod error;
 mod follower;
 mod following;
 mod handles;
 mod index_merge;
+pub(crate) mod internals;
 mod kept;
 mod listener;
-mod meter;
+pub(crate) mod meter;
 mod old_names;
-mod packing;
+pub(crate) mod packing;
 mod phase;
 mod plain_switch;
 mod purge;
@@ -63,20 +64,18 @@ pub use crate::loader::RouteFailure;
 pub use crate::loader::transfer::TransferOptions;
 pub use crate::log::{Hold, HoldReason, LogEntry};
 pub use crate::state::CompactionThresholds;
-#[doc(hidden)]
-pub use builder::ConsumerSettings;
+pub(crate) use builder::ConsumerSettings;
 pub use builder::{ConsumerBuilder, Objection, Wait};
 pub use change::{ChangedKeys, StateChange};
 pub use error::ConsumerError;
 pub use listener::{Compacted, Refresh, RefreshListener, RefreshRoute, Replacement};
-#[doc(hidden)]
-pub use meter::{Family, Meter, Sample};
+pub(crate) use meter::{Family, Meter};
 pub use packing::Packing;
 pub use reaper::RetiredStates;
 pub(crate) use remote::Remote;
 pub use status::Status;
 
-use crate::announce::{Announcement, BusStatus, SharedStatus};
+use crate::announce::{Announcement, SharedStatus};
 use crate::environment::Environment;
 use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::{Identity, Place, Reporter, Trouble, TroubleKind};
@@ -199,13 +198,6 @@ impl Consumer {
         let [follower, ..] = &*self.tasks;
         let failure = if follower.is_finished() { Some(STOPPED.to_owned()) } else { tasks::failures().pop() };
         failure.map_or(Ok(()), |failure| Err(Error::new(ErrorKind::Internal, failure)))
-    }
-
-    /// Whether announcements reach this consumer. `None` without a bus.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn bus_status(&self) -> Option<BusStatus> {
-        self.bus_status.load().as_deref().cloned()
     }
 
     /// The newest log entry that this consumer has read, also if it could not move to its target. `None` after a start without the network.
@@ -419,18 +411,6 @@ impl Consumer {
     /// The reason why the refresh failed. The current state stays in use (keeps semantics 17).
     pub async fn refresh(&self) -> Result<Refresh> {
         self.shared.refresh(None, false).await
-    }
-
-    /// As [`Consumer::refresh`], but the refresh continues in the background if the future is dropped.
-    #[doc(hidden)]
-    pub async fn refresh_without_cancelling(&self) -> Result<Refresh> {
-        self.requested.run(&self.shared).await
-    }
-
-    /// Waits until a running refresh has ended.
-    #[doc(hidden)]
-    pub async fn settled(&self) {
-        drop(self.shared.follower.lock().await);
     }
 
     /// Moves to `version` and stays there until [`Consumer::unpin`] (keeps semantics 21).

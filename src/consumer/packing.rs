@@ -42,11 +42,17 @@ impl Consumer {
         let progress = packer.progress().filter(|_| packer.disk.is_ok() || !state.has_only_plain_shards())?;
         Some(if state.is_packed() { progress } else { Packing::Running })
     }
+}
 
+/// Methods of [`Consumer`] that only Hollowcast's own crates use.
+pub trait ConsumerUnpacking {
     /// Tells whether the consumer serves a packed snapshot whose slots and fingerprints it has yet to check.
-    #[doc(hidden)]
     #[must_use]
-    pub fn is_unpacking(&self) -> bool {
+    fn is_unpacking(&self) -> bool;
+}
+
+impl ConsumerUnpacking for Consumer {
+    fn is_unpacking(&self) -> bool {
         self.read().unchecked_snapshot().is_some()
     }
 }

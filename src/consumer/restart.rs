@@ -22,6 +22,7 @@ use super::following::then_yield;
 use crate::format::ManifestReference;
 use crate::identifiers::Sequence;
 use crate::loader::DueTables;
+use crate::state::internals::StateInternals;
 
 /// The longest time for which a restart downloads and compacts.
 pub(super) const LONGEST_RESTART: Duration = Duration::from_secs(30);

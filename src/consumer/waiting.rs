@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::source_position::SourcePosition;
 use super::{Consumer, ConsumerError, HoldReason};
+use crate::consumer::internals::ConsumerInternals;
 use crate::environment::Backoff;
 use crate::error::{Error, ErrorKind, Result};
 use crate::state::State;

@@ -26,7 +26,6 @@ pub fn without_secrets(url: &str) -> String {
 }
 
 /// Hides the logins of URLs, the values of parameters such as `password=`, and private keys in a message. JSON stays valid.
-#[doc(hidden)]
 #[must_use]
 pub fn redact(message: &str) -> String {
     let is_gap = |character: char| character.is_whitespace() || character == '"';
@@ -40,7 +39,6 @@ pub fn redact(message: &str) -> String {
 }
 
 /// As [`redact`], for a message that may quote these values. Only they tell where a secret with spaces or quotes ends.
-#[doc(hidden)]
 #[must_use]
 pub fn redact_quoted(message: &str, values: impl IntoIterator<Item = String>) -> String {
     let mut message = message.to_owned();

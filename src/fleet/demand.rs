@@ -6,11 +6,14 @@ use std::time::Duration;
 
 use super::{Fleet, NamedFields, Surveyed};
 use crate::advice::escaped;
+use crate::error::internals::ErrorInternals;
 use crate::error::{Error, ErrorKind, Result};
+use crate::fleet::survey::FleetSurveys;
 use crate::identifiers::Version;
 use crate::log::{LogEntry, Tail};
 use crate::schema::FieldsByType;
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 /// How long a writer waits for the reports. It goes on without them.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -39,10 +42,14 @@ pub struct Demand {
     pub failure: Option<String>,
 }
 
-impl Fleet {
+/// Methods of [`Fleet`] that only Hollowcast's own crates use.
+pub trait FleetDemand {
     /// Reads which fields the consumers of [`Fleet::survey`] name. It writes nothing.
-    #[doc(hidden)]
-    pub async fn demand(&mut self, entry: &LogEntry) -> Result<Demand> {
+    async fn demand(&mut self, entry: &LogEntry) -> Result<Demand>;
+}
+
+impl FleetDemand for Fleet {
+    async fn demand(&mut self, entry: &LogEntry) -> Result<Demand> {
         let mut demand = Demand::default();
         for Surveyed { standing, is_replaced, details } in self.survey_by_own_clock(entry).await? {
             let reader =

@@ -8,6 +8,9 @@ use crate::error::Result;
 use crate::generated::assessment_capnp::assessment;
 use crate::log::{Marker, Role};
 use crate::small_message::read_message;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, ObjectName};
 
 /// The controller of an older assessment counts as gone. This leaves room for slow checks and for clocks that differ.
@@ -18,21 +21,6 @@ pub(crate) const ASSESSMENT_LIMIT: u64 = 64 << 10;
 const OWN: &str = ".";
 
 impl Fleet {
-    /// Explains the mistake if the reports are kept in a mirror, or one folder too deep.
-    #[doc(hidden)]
-    pub async fn misplacement(&self) -> Result<Option<&'static str>> {
-        if self.is_inside_dataset().await {
-            return Ok(Some(
-                "HOLLOWCAST_FLEET names a dataset, but must name the bucket or folder above it; remove the last part of its URL",
-            ));
-        }
-        let is_mirror = self.home.is_web()
-            || Marker::read(&self.home).await?.is_some_and(|marker| marker.role != Role::Promoted);
-        Ok(is_mirror.then_some(
-            "rollouts read no reports in a mirror; set HOLLOWCAST_FLEET to the store in which the controller reads them",
-        ))
-    }
-
     /// Tells whether the folder above the home is a dataset of the same name.
     async fn is_inside_dataset(&self) -> bool {
         let Ok(above) = self.home.store().dataset("") else { return false };
@@ -53,6 +41,27 @@ impl Fleet {
             None if self.home.url() != dataset.url() => stated_url(&self.home).await,
             stated => stated,
         }
+    }
+}
+
+/// Methods of [`Fleet`] that only Hollowcast's own crates use.
+pub trait FleetDestination {
+    /// Explains the mistake if the reports are kept in a mirror, or one folder too deep.
+    async fn misplacement(&self) -> Result<Option<&'static str>>;
+}
+
+impl FleetDestination for Fleet {
+    async fn misplacement(&self) -> Result<Option<&'static str>> {
+        if self.is_inside_dataset().await {
+            return Ok(Some(
+                "HOLLOWCAST_FLEET names a dataset, but must name the bucket or folder above it; remove the last part of its URL",
+            ));
+        }
+        let is_mirror = self.home.is_web()
+            || Marker::read(&self.home).await?.is_some_and(|marker| marker.role != Role::Promoted);
+        Ok(is_mirror.then_some(
+            "rollouts read no reports in a mirror; set HOLLOWCAST_FLEET to the store in which the controller reads them",
+        ))
     }
 }
 

@@ -7,6 +7,7 @@ use crate::error::Result;
 use crate::identifiers::Version;
 use crate::log::{LogEntry, Lookback, Marker, Role, Tail};
 use crate::store::Dataset;
+use crate::store::web::WebDataset;
 
 /// How the version in a report relates to the target of the consumer's ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -16,6 +16,7 @@ use crate::error::Error;
 use crate::identifiers::{Attempt, DatasetId, Version};
 use crate::log::{LogEntry, Target};
 use crate::part::Part;
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Dataset, ManifestReference, ObjectName};
 
 /// A version that was served for this time is not blamed for a death. Later deaths mostly have other causes.

@@ -14,20 +14,21 @@
 //! # }
 //! ```
 
-mod demand;
-mod destination;
+pub(crate) mod demand;
+pub(crate) mod destination;
+pub(crate) mod internals;
 mod intervention;
 mod journal;
 mod lag;
 mod membership;
 mod named_fields;
-mod parts;
-mod process;
+pub(crate) mod parts;
+pub(crate) mod process;
 mod replacement;
 mod report;
 mod reporter;
-mod starting;
-mod survey;
+pub(crate) mod starting;
+pub(crate) mod survey;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
@@ -35,30 +36,25 @@ use std::time::{Duration, SystemTime};
 use futures::{StreamExt, TryStreamExt, stream};
 
 pub use crate::log::Place;
-#[doc(hidden)]
-pub use demand::{Demand, FieldReader, some_names};
+pub(crate) use demand::{Demand, some_names};
 pub(crate) use destination::{ASSESSMENT_LIFETIME, ASSESSMENT_LIMIT};
 pub(crate) use membership::{Death, Identity, Loading, Membership, RemoteProgram};
-#[doc(hidden)]
-pub use named_fields::NamedFields;
-pub use parts::missing_parts;
+pub(crate) use named_fields::NamedFields;
 pub(crate) use process::is_ending;
-#[doc(hidden)]
-pub use process::{expect_end, expect_no_end};
 pub(crate) use report::Details;
 pub use report::{Report, Trouble, TroubleKind};
 pub(crate) use reporter::Reporter;
 pub(crate) use starting::{Starting, leave_starting_of};
-#[doc(hidden)]
-pub use starting::{leave_starting, leave_starting_blocking};
-#[doc(hidden)]
-pub use survey::Surveyed;
+pub(crate) use survey::Surveyed;
 pub use survey::{Standing, Stuck, Survey};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
 use crate::identity::variable;
 use crate::log::Lookback;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, Store};
 
 /// A consumer that has not reported for this time is gone. One that froze at night is still listed in the morning.
@@ -134,13 +130,6 @@ impl Fleet {
     pub(crate) fn inside(dataset: &Dataset) -> Self {
         let (home, known) = (dataset.clone(), BTreeMap::new());
         Self { dataset: dataset.clone(), lookback: Lookback::new(dataset), home, known }
-    }
-
-    /// The dataset whose folder `fleet/` has the reports.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn home(&self) -> &Dataset {
-        &self.home
     }
 
     /// Reads all reports, also those of consumers that are gone. Damaged ones are left out.

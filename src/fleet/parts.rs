@@ -39,7 +39,6 @@ impl Report {
 }
 
 /// Describes each ring in which the consumers of a program hold only some parts. A rollout cannot notice bad records in the others there.
-#[doc(hidden)]
 #[must_use]
 pub fn missing_parts<'r>(reports: impl IntoIterator<Item = &'r Report>, entry: &LogEntry) -> Vec<String> {
     let mut programs: BTreeMap<_, BTreeSet<Part>> = BTreeMap::new();

@@ -12,13 +12,11 @@ static IS_ENDING: AtomicBool = AtomicBool::new(false);
 static GROUPS: OfProcess<Neighbours> = OfProcess::new();
 
 /// Notes that this process was told to end. This also covers consumers that are still starting, and so cannot [leave](crate::Consumer::leave).
-#[doc(hidden)]
 pub fn expect_end() {
     set_ending(true);
 }
 
 /// Takes [`expect_end`] back, because the process lives on.
-#[doc(hidden)]
 pub fn expect_no_end() {
     set_ending(false);
 }

@@ -9,7 +9,11 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::{Details, Fleet, Membership, Report, is_ending};
 use crate::error::{Classify, ErrorKind};
+use crate::fleet::destination::FleetDestination;
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
+use crate::store::web::WebDataset;
 use crate::tasks;
 
 /// The shortest time between two regular reports. Some stores accept one write of an object a second.

@@ -51,15 +51,13 @@ impl Drop for Starting {
     }
 }
 
-/// Waits until the consumers whose start was given up have left the fleet. After [`expect_end`](super::expect_end),
+/// Waits until the consumers whose start was given up have left the fleet. After [`expect_end`](super::process::expect_end),
 /// those that are still starting leave too.
-#[doc(hidden)]
 pub async fn leave_starting() {
     leave(starts(Start::is_stopped)).await;
 }
 
 /// As [`leave_starting`], for a thread outside the runtime. Waits no longer than `patience`.
-#[doc(hidden)]
 pub fn leave_starting_blocking(patience: Duration) {
     let stopped = starts(Start::is_stopped);
     let Some(runtime) = stopped.first().map(|start| start.runtime.clone()) else { return };

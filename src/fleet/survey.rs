@@ -11,6 +11,8 @@ use super::{Details, Fleet, Member, Report};
 use crate::error::Result;
 use crate::identifiers::Version;
 use crate::log::LogEntry;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 use crate::store::{ObjectKind, ObjectName};
 
 /// The consumers of a dataset at one time.
@@ -107,35 +109,6 @@ impl Fleet {
         Ok(self.survey_with_checks(entry).await?.0)
     }
 
-    /// As [`Fleet::survey`]. Also tells for each of its consumers whether it checks signatures; `None` if its report does not say.
-    #[doc(hidden)]
-    pub async fn survey_with_checks(&mut self, entry: &LogEntry) -> Result<(Survey, Vec<Option<bool>>)> {
-        let members = self.members_of(entry).await?;
-        let Some(newest) = members.iter().map(|(_, member, _)| member.written_at).max() else {
-            return Ok((Survey { consumers: Vec::new(), is_by_own_clock: false }, Vec::new()));
-        };
-        let store_time = self.store_time().await;
-        let now = store_time.unwrap_or_else(|| self.home.environment().clock.now()).max(newest);
-        let compared = self.with_lags(&members, entry, now).await?;
-        let (consumers, checks) = standings(&compared, &BTreeSet::new(), entry, now)
-            .into_iter()
-            .map(|each| (each.standing, each.details.checks_signatures))
-            .unzip();
-        Ok((Survey { consumers, is_by_own_clock: store_time.is_none() }, checks))
-    }
-
-    /// Returns the consumers of [`Fleet::survey`]. It writes nothing, so ages go by the clock of this host.
-    #[doc(hidden)]
-    pub async fn survey_by_own_clock(&mut self, entry: &LogEntry) -> Result<Vec<Surveyed>> {
-        let members = self.members_of(entry).await?;
-        let times = members.iter().map(|(_, member, _)| member.written_at);
-        let now = times.fold(self.home.environment().clock.now(), Ord::max);
-        let compared = self.with_lags(&members, entry, now).await?;
-        let members: Vec<_> = compared.iter().map(|(member, ..)| *member).collect();
-        let replaced = Box::pin(replaced(&members, &self.dataset, entry, now)).await?;
-        Ok(standings(&compared, &replaced, entry, now))
-    }
-
     /// Reads the reports about the dataset of `entry`.
     ///
     /// Those about an earlier dataset of its name count only in its own folder, because datasets can share another one.
@@ -168,6 +141,42 @@ impl Fleet {
         self.home.put(&ObjectName::FleetTime, Bytes::new()).await.ok()?;
         let listed = self.home.list(ObjectKind::Fleet, Some(&ObjectName::Report(u64::MAX))).await.ok()?;
         Some(listed.first()?.modified)
+    }
+}
+
+/// Methods of [`Fleet`] that only Hollowcast's own crates use.
+pub trait FleetSurveys {
+    /// As [`Fleet::survey`]. Also tells for each of its consumers whether it checks signatures; `None` if its report does not say.
+    async fn survey_with_checks(&mut self, entry: &LogEntry) -> Result<(Survey, Vec<Option<bool>>)>;
+
+    /// Returns the consumers of [`Fleet::survey`]. It writes nothing, so ages go by the clock of this host.
+    async fn survey_by_own_clock(&mut self, entry: &LogEntry) -> Result<Vec<Surveyed>>;
+}
+
+impl FleetSurveys for Fleet {
+    async fn survey_with_checks(&mut self, entry: &LogEntry) -> Result<(Survey, Vec<Option<bool>>)> {
+        let members = self.members_of(entry).await?;
+        let Some(newest) = members.iter().map(|(_, member, _)| member.written_at).max() else {
+            return Ok((Survey { consumers: Vec::new(), is_by_own_clock: false }, Vec::new()));
+        };
+        let store_time = self.store_time().await;
+        let now = store_time.unwrap_or_else(|| self.home.environment().clock.now()).max(newest);
+        let compared = self.with_lags(&members, entry, now).await?;
+        let (consumers, checks) = standings(&compared, &BTreeSet::new(), entry, now)
+            .into_iter()
+            .map(|each| (each.standing, each.details.checks_signatures))
+            .unzip();
+        Ok((Survey { consumers, is_by_own_clock: store_time.is_none() }, checks))
+    }
+
+    async fn survey_by_own_clock(&mut self, entry: &LogEntry) -> Result<Vec<Surveyed>> {
+        let members = self.members_of(entry).await?;
+        let times = members.iter().map(|(_, member, _)| member.written_at);
+        let now = times.fold(self.home.environment().clock.now(), Ord::max);
+        let compared = self.with_lags(&members, entry, now).await?;
+        let members: Vec<_> = compared.iter().map(|(member, ..)| *member).collect();
+        let replaced = Box::pin(replaced(&members, &self.dataset, entry, now)).await?;
+        Ok(standings(&compared, &replaced, entry, now))
     }
 }
 

@@ -15,7 +15,7 @@ pub const MAX_TAGS: usize = 256;
 /// Maximum length of a text for people, in bytes: the name or value of a tag, a message, the name of a writer.
 pub const MAX_TEXT_LENGTH: usize = 4096;
 /// Maximum length of the name of a type or an object, in bytes. Object stores have this limit.
-pub const MAX_NAME_LENGTH: usize = 1024;
+pub(crate) const MAX_NAME_LENGTH: usize = 1024;
 
 /// Names and values that a producer attaches to a version.
 pub type Tags = BTreeMap<String, String>;

@@ -28,10 +28,11 @@ mod preamble;
 #[cfg(test)]
 pub(crate) mod samples;
 mod section;
-pub mod sections;
+pub(crate) mod sections;
 
+pub(crate) use blob::RangeCut;
 pub(crate) use blob::StagedSection;
-pub use blob::{BlobWriter, BlobWriterOptions, Compression, FinishedBlob, RangeCut};
+pub use blob::{BlobWriter, BlobWriterOptions, Compression, FinishedBlob};
 pub(crate) use digest::{check_digest, known_digest};
 pub use error::FormatError;
 pub use header::{
@@ -39,15 +40,14 @@ pub use header::{
     SECTION_ALIGNMENT, SectionEntry, SectionId, SectionKind, TypeTransition,
 };
 pub(crate) use list_tag::OMITTED;
-pub use list_tag::{ListTag, UNFILLED};
+pub use list_tag::UNFILLED;
 pub use manifest::{
     BlobReference, Deltas, LinkedBlob, MANIFEST_FORMAT_VERSION, MAX_LINKS, MAX_MANIFEST_LENGTH, Manifest,
     ManifestLink, ManifestReference, PartSums, Patching, TypeSummary,
 };
 pub(crate) use manifest::{RangeSums, ensure_storable};
-pub use message::{MAX_NAME_LENGTH, MAX_TAGS, MAX_TEXT_LENGTH, Tags};
+pub use message::{MAX_TAGS, MAX_TEXT_LENGTH, Tags};
 pub use preamble::{
-    BLOB_FORMAT_VERSION, BlobKind, MAX_HEADER_LENGTH, PACKED_FORMAT_VERSION, PATCHES_FORMAT_VERSION,
-    PREAMBLE_LENGTH, Preamble, head_length,
+    BLOB_FORMAT_VERSION, BlobKind, MAX_HEADER_LENGTH, PREAMBLE_LENGTH, Preamble, head_length,
 };
 pub use section::SectionDecoder;

@@ -21,9 +21,9 @@ pub const PREAMBLE_LENGTH: usize = 64;
 /// The format version of a blob without patches or packed rows.
 pub const BLOB_FORMAT_VERSION: u32 = 1;
 /// The format version of a blob with patches. Readers of version 1 refuse it, and would otherwise skip the patches.
-pub const PATCHES_FORMAT_VERSION: u32 = 2;
+pub(crate) const PATCHES_FORMAT_VERSION: u32 = 2;
 /// The format version of a snapshot with packed rows. A reader that lacks it refuses it by name.
-pub const PACKED_FORMAT_VERSION: u32 = 3;
+pub(crate) const PACKED_FORMAT_VERSION: u32 = 3;
 /// Maximum length of a header, in bytes: room for [`MAX_SECTIONS`](super::MAX_SECTIONS) and a schema.
 pub const MAX_HEADER_LENGTH: u64 = 32 << 20;
 

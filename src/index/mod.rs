@@ -2,4 +2,4 @@
 
 pub(crate) mod bits;
 pub(crate) mod directory;
-pub mod perfect_hash;
+pub(crate) mod perfect_hash;

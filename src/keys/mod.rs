@@ -43,7 +43,6 @@ pub fn set_defaults(trust: Option<PathBuf>, signing_key: Option<PathBuf>) {
 }
 
 /// As [`set_defaults`], but only for datasets that a program opens without the options of a configuration.
-#[doc(hidden)]
 pub fn set_configured_defaults(files: [Option<PathBuf>; 2]) {
     set_first(files, true);
 }
@@ -57,7 +56,6 @@ fn set_first(files: [Option<PathBuf>; 2], is_configured: bool) {
 }
 
 /// Leaves this process without a trust file and a signing key, whatever the variables say. Earlier calls of [`set_defaults`] prevail.
-#[doc(hidden)]
 pub fn ignore_defaults() {
     for setting in &OF_PROCESS {
         let _ = setting.set(DefaultFile { path: PathBuf::new(), is_configured: false });
@@ -65,7 +63,6 @@ pub fn ignore_defaults() {
 }
 
 /// Returns the trust file and the signing key of this process.
-#[doc(hidden)]
 #[must_use]
 pub fn defaults() -> [Option<PathBuf>; 2] {
     files(None)

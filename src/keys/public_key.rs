@@ -27,7 +27,6 @@ impl fmt::Display for PublicKey {
 }
 
 /// Returns the file of the private key `seed`, and the text of its public key. For tests.
-#[doc(hidden)]
 #[must_use]
 pub fn key_pair(seed: [u8; 32]) -> (String, String) {
     let (label, private) = ("PRIVATE KEY", STANDARD.encode([PRIVATE_PREFIX, &seed].concat()));

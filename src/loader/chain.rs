@@ -21,10 +21,11 @@ use crate::format::{Manifest, ManifestLink, ManifestReference};
 use crate::identifiers::{DatasetId, Version};
 use crate::keys::TrustError;
 use crate::log::{LogEntry, LogError, Tail};
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, REQUESTS};
 pub use pages::{ListedVersion, VersionPages};
 pub(crate) use taken_back::RolloutHistory;
-pub use taken_back::TakenBack;
+pub(crate) use taken_back::TakenBack;
 
 /// Maximum number of tries of work that retention overtakes.
 const TRIES: u32 = 8;
@@ -278,7 +279,7 @@ impl Chain {
         manifest.links[..manifest.links.iter().take_while(is_kept).count()].iter()
     }
 
-    #[doc(hidden)]
+    /// Reads a manifest of this dataset.
     pub async fn manifest(&self, reference: &ManifestReference) -> Result<Manifest> {
         manifest_of(&self.dataset, self.entry.dataset, reference).await
     }

@@ -11,6 +11,7 @@ use super::transfer::{Discard, RemoteBlob, Requests, TransferError, TransferOpti
 use crate::error::Result;
 use crate::format::{BlobReference, ManifestReference};
 use crate::log::LogEntry;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, REQUESTS};
 
 /// Most headers are shorter.
@@ -19,7 +20,6 @@ const HEAD_BYTES: u64 = 64 << 10;
 /// Reads the routes to `target` until one is sound. Of a route above `limit_bytes`, only the header and the end of each blob are read.
 ///
 /// Returns whether the route was read in full.
-#[doc(hidden)]
 pub async fn try_cold_start(
     dataset: &Dataset,
     entry: &LogEntry,

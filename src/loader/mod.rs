@@ -38,17 +38,16 @@ use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use tempfile::TempDir;
 
 pub(crate) use blob::Blob;
-pub use blob::BlobError;
+pub(crate) use blob::BlobError;
 pub use chain::Chain;
 pub(crate) use chain::RolloutHistory;
-#[doc(hidden)]
-pub use chain::{ListedVersion, TakenBack, VersionPages};
-#[doc(hidden)]
+pub(crate) use chain::TakenBack;
+pub use chain::{ListedVersion, VersionPages};
 pub use cold_start::try_cold_start;
 pub(crate) use compaction::{COMPACTION_RETRY, DueTables, catch_panic};
 pub use error::LoadError;
 pub(crate) use key_change::KeyChange;
-pub use plan::Route;
+pub(crate) use plan::Route;
 pub(crate) use purge::{Cutoff, Purger};
 pub(crate) use row_policy::{Reads, RowForm, RowPolicy};
 pub use version_name::VersionName;
@@ -62,6 +61,8 @@ use refused_blobs::RefusedBlobs;
 use transfer::{DownloadLimits, READ_AHEAD_LENGTH, Requests, TransferOptions};
 
 use crate::announce::Announcement;
+use crate::cache::precedence::StoreStateSettings;
+use crate::cache::signed::OpenMemory;
 use crate::cache::{CacheError, Memory, SegmentStore, StateDirectoryOptions, is_damage, is_shortage};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::{BlobReference, MAX_MANIFEST_LENGTH, Manifest, ManifestReference};
@@ -72,6 +73,7 @@ use crate::progress::{CountedStage, Progress, Stage, Unit};
 use crate::schema::TypeFilter;
 use crate::state::{Indexer, State, Table};
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 use crate::tasks::log_fields::with_version;
 use crate::unfilled::{FieldsByType, UNFILLED};
 use crate::workers;
@@ -119,7 +121,7 @@ pub struct Moved {
 /// A route that failed.
 #[derive(Clone, Debug)]
 pub struct RouteFailure {
-    /// The name of the route; see [`Route::name`].
+    /// The name of the route; see `Route::name`.
     pub route: &'static str,
     /// The kind of the error.
     pub kind: ErrorKind,

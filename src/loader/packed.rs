@@ -44,7 +44,6 @@ impl VersionLoader {
     }
 
     /// Leaves the rows of packed snapshots packed, for a program that reads them through a buffer.
-    #[doc(hidden)]
     #[must_use]
     pub fn keeping_packed_rows(self) -> Self {
         self.with_rows(RowPolicy::AS_PUBLISHED)

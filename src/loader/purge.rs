@@ -14,7 +14,9 @@ use crate::identifiers::{DatasetId, Version};
 use crate::identity::variable;
 use crate::log::LogEntry;
 use crate::state::State;
+use crate::state::internals::StateInternals;
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 use crate::workers;
 
 /// The time between two purges. A fleet spreads its compactions over it.
@@ -147,7 +149,6 @@ impl Purger {
 
 impl VersionLoader {
     /// Removes the files of the versions below the floor of `entry` from the state directory, unless they are in use.
-    #[doc(hidden)]
     pub async fn purge(&self, entry: &LogEntry) -> Result<()> {
         let Some(cutoff) = Cutoff::new(entry, None) else { return Ok(()) };
         Purger::new(self)?.sweep(self, cutoff).await.map(drop)

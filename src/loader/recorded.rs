@@ -14,6 +14,7 @@ use crate::error::Result;
 use crate::format::ManifestReference;
 use crate::identifiers::{DatasetId, Sequence};
 use crate::state::{Section, State};
+use crate::store::dataset::DatasetInternals;
 use crate::workers;
 
 /// Stands for a ring in the records of [`VersionLoader::remember`]. The names of real rings have no control characters.

@@ -6,6 +6,7 @@ use futures::future::BoxFuture;
 use super::{Loaded, VersionLoader};
 use crate::cache::{Purpose, Reservations};
 use crate::identifiers::Sequence;
+use crate::store::dataset::DatasetInternals;
 use crate::workers;
 
 impl VersionLoader {

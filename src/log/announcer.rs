@@ -7,6 +7,7 @@ use super::tail::Tail;
 use super::tail_object::TailObject;
 use crate::announce::{Announcement, Bus, HintWriter, announce_in_store, within_limit};
 use crate::identifiers::Attempt;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectName};
 
 /// Announces log entries of a dataset through the hint in its store and through a bus.

@@ -16,6 +16,9 @@ use crate::environment::{milliseconds, time_of};
 use crate::format::ensure_storable;
 use crate::identifiers::{Nonce, Sequence};
 use crate::keys::TrustError;
+use crate::store::dataset::DatasetInternals;
+use crate::store::error::NewStoreError;
+use crate::store::objects::DatasetObjects;
 use crate::store::{CreateOutcome, Dataset, Failure, ObjectName, StoreError};
 
 /// Maximum number of rounds that an append loses to other writers. One of them makes progress in each round.

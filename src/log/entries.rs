@@ -9,6 +9,8 @@ use super::entry::LogEntry;
 use super::error::LogError;
 use crate::announce::Announcement;
 use crate::identifiers::Sequence;
+use crate::store::objects::DatasetObjects;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, StoreError};
 
 /// Returns the newest `limit` entries, the oldest first.

@@ -3,7 +3,7 @@
 mod check;
 mod decode;
 mod encode;
-mod rollout;
+pub(crate) mod rollout;
 #[cfg(test)]
 pub(super) mod tests;
 

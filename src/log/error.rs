@@ -295,7 +295,6 @@ impl LogError {
     }
 
     /// Describes the owner without advice, if the error is that it is alive.
-    #[doc(hidden)]
     #[must_use]
     pub fn live_producer(&self) -> Option<String> {
         let Self::Live { owner, seen_ago } = self else { return None };

@@ -34,18 +34,17 @@ pub(super) use admit::admit;
 pub(crate) use admit::tail_if_owned;
 pub use failures::heartbeat_failures;
 pub use heartbeat::Heartbeat;
-pub use heartbeat_task::HeartbeatTask;
+pub(crate) use heartbeat_task::HeartbeatTask;
 pub(crate) use holder::with_holder;
-#[doc(hidden)]
 pub use holder::{FEED, PRODUCER_SERVICE};
 pub use process::ProcessIdentity;
 pub use source_state::SourceState;
 
 /// The time between two heartbeats. One or two lost heartbeats do no harm.
-pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
+pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The age from which a heartbeat no longer shows that a producer is alive. Several heartbeats may be late, because a store can be slow.
 pub const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The time for which an old heartbeat is watched, because the clock of its host may be wrong: two intervals and a second for the store.
-pub const HEARTBEAT_WATCH: Duration = Duration::from_secs(7);
+pub(crate) const HEARTBEAT_WATCH: Duration = Duration::from_secs(7);

@@ -8,6 +8,8 @@ use futures::future::try_join_all;
 
 use super::entry::LogEntry;
 use crate::identifiers::Sequence;
+use crate::store::objects::DatasetObjects;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, ObjectKind, ObjectName, REQUESTS, StoreError};
 
 /// The number of entries that are listed first. They fit one page of a listing.

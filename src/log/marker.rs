@@ -4,6 +4,7 @@
 
 use super::error::LogError;
 use crate::identifiers::{MAX_NUMBER, Sequence};
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, StoreError};
 
 const FOLDER: &str = "mirror";

@@ -44,19 +44,19 @@
 mod announcer;
 mod append;
 mod entries;
-mod entry;
+pub(crate) mod entry;
 mod error;
 mod guard;
 pub(crate) mod idle;
-pub mod liveness;
+pub(crate) mod liveness;
 mod lookback;
 mod marker;
 mod operations;
 mod ownership;
 mod plan;
-pub mod position;
+pub(crate) mod position;
 mod publish_outcome;
-mod refusal;
+pub(crate) mod refusal;
 mod renewal;
 mod ring;
 mod seal;
@@ -68,27 +68,26 @@ mod tail_object;
 mod tests;
 
 pub(crate) use announcer::Announcer;
+pub use append::Log;
 pub(crate) use append::ensure_fit;
-pub use append::{Appended, Log};
 pub use entries::last_entries;
 pub(crate) use entries::{newest_between, newest_first, newest_numbers, numbers_after, read_newest};
 pub use entry::{
-    EntryKind, Hold, HoldReason, LogEntry, ManifestReference, Rollout, RolloutState, Signature,
-    SnapshotReference, StoredEntry, Target,
+    EntryKind, Hold, HoldReason, LogEntry, ManifestReference, Rollout, RolloutState, SnapshotReference,
+    StoredEntry, Target,
 };
 pub use error::{LogError, RolloutError};
 pub use guard::Signed;
 pub use lookback::Lookback;
 pub(crate) use marker::{Marker, Role};
-#[doc(hidden)]
 pub use operations::Bases;
 pub(crate) use operations::IfLoadable;
+pub(crate) use operations::RaiseFloor;
 pub use operations::{
-    AddSnapshot, Claim, Commit, Decide, Decision, Operation, Pin, RaiseFloor, SetPolicy, StartRollout, Unpin,
+    AddSnapshot, Claim, Commit, Decide, Decision, Operation, Pin, SetPolicy, StartRollout, Unpin,
 };
-pub use ownership::Ownership;
+pub(crate) use ownership::Ownership;
 pub use plan::{Plan, Stage, Staging};
-#[doc(hidden)]
 pub use publish_outcome::{FailureCause, PublishFailure, PublishOutcome};
 pub use refusal::Refusal;
 pub(crate) use renewal::Renewal;

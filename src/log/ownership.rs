@@ -9,6 +9,8 @@ use super::error::LogError;
 use super::liveness::{HeartbeatTask, TakeoverPolicy, admit};
 use super::operations::{Claim, fenced};
 use crate::identifiers::{DatasetId, Epoch, Nonce};
+use crate::store::dataset::DatasetInternals;
+use crate::store::web::WebDataset;
 use crate::store::{Writers, ensure_supported};
 
 /// Maximum number of claims that a producer loses to others before it gives up.

@@ -11,7 +11,7 @@ use crate::identifiers::Sequence;
 
 /// The position of a consumer in the log. A new consumer is at entry 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LogPosition {
+pub(crate) struct LogPosition {
     /// The highest entry that the consumer has read.
     seen: Sequence,
     /// Whether the consumer's own pin, and not that entry, decides its version.
@@ -21,43 +21,43 @@ pub struct LogPosition {
 impl LogPosition {
     /// The position after following entry `sequence`.
     #[must_use]
-    pub fn at(sequence: Sequence) -> Self {
+    pub(crate) fn at(sequence: Sequence) -> Self {
         Self { seen: sequence, is_pinned: false }
     }
 
     /// The highest entry that the consumer has read.
     #[must_use]
-    pub fn seen(self) -> Sequence {
+    pub(crate) fn seen(self) -> Sequence {
         self.seen
     }
 
     /// Whether the consumer's own pin decides its version.
     #[must_use]
-    pub fn is_pinned(self) -> bool {
+    pub(crate) fn is_pinned(self) -> bool {
         self.is_pinned
     }
 
     /// The last entry that the consumer followed.
     #[must_use]
-    pub fn followed(self) -> Sequence {
+    pub(crate) fn followed(self) -> Sequence {
         if self.is_pinned { Sequence(self.seen.0.saturating_sub(1)) } else { self.seen }
     }
 
     /// Tells whether the consumer may follow `tail`.
     #[must_use]
-    pub fn may_follow(self, tail: &LogEntry) -> bool {
+    pub(crate) fn may_follow(self, tail: &LogEntry) -> bool {
         tail.sequence > self.followed()
     }
 
     /// Records that the consumer followed `tail`. Has no effect if it has read a later entry.
-    pub fn follow(&mut self, tail: &LogEntry) {
+    pub(crate) fn follow(&mut self, tail: &LogEntry) {
         if tail.sequence >= self.seen {
             *self = Self::at(tail.sequence);
         }
     }
 
     /// Records that the consumer read `tail` and stays at the version of its own pin.
-    pub fn pin(&mut self, tail: &LogEntry) {
+    pub(crate) fn pin(&mut self, tail: &LogEntry) {
         *self = Self { seen: self.seen.max(tail.sequence), is_pinned: true };
     }
 }

@@ -11,6 +11,8 @@ use crate::advice::escaped;
 use crate::environment::{milliseconds, time_of};
 use crate::error::Result;
 use crate::identity::user_and_host;
+use crate::store::dataset::DatasetInternals;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, StoreError};
 
 const NAME: &str = "hints/publish";

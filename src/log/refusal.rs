@@ -17,6 +17,8 @@ use crate::error::Result;
 use crate::generated::refusal_capnp::refusal;
 use crate::identifiers::{Attempt, Version};
 use crate::small_message::read_message;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, StoreError};
 use crate::tasks::log_fields::with_version;
 
@@ -61,26 +63,6 @@ impl Refusal {
         let reads = objects.into_iter().take(limit).map(|object| Self::read(dataset, object.name));
         let refusals = stream::iter(reads.collect::<Vec<_>>()).buffered(REQUESTS);
         Ok(refusals.try_filter_map(|refusal| async { Ok(refusal) }).try_collect().await?)
-    }
-
-    /// Reads the latest refusal that no version of `tail` has followed.
-    #[doc(hidden)]
-    pub async fn after_newest_version(dataset: &Dataset, tail: &LogEntry) -> Result<Option<Self>> {
-        let refusals = Self::newest(dataset, Self::KEPT).await?;
-        Ok(refusals.into_iter().find(|refusal| refusal.version == tail.latest_version().next()))
-    }
-
-    /// Tells whether a producer has started since, or a service has accepted its input.
-    ///
-    /// Corrected input may equal the newest version, so that its run publishes nothing.
-    #[doc(hidden)]
-    pub async fn has_later_run(&self, dataset: &Dataset, tail: &LogEntry) -> Result<bool> {
-        let recent = last_entries(dataset, RECENT_ENTRIES).await?;
-        if recent.iter().any(|later| later.kind == EntryKind::Claim && later.at > self.at) {
-            return Ok(true);
-        }
-        let state = SourceState::find(dataset).await?.filter(|state| state.epoch >= tail.epoch);
-        Ok(state.is_some_and(|state| state.failure.is_none() && state.since > self.at))
     }
 
     /// Lists the stored refusals that retention deletes: all but the newest, and those from the time of the versions below `floor`.
@@ -172,6 +154,33 @@ impl Refusal {
     }
 }
 
+/// Methods of [`Refusal`] that only Hollowcast's own crates use.
+pub trait RefusalSearch: Sized {
+    /// Reads the latest refusal that no version of `tail` has followed.
+    async fn after_newest_version(dataset: &Dataset, tail: &LogEntry) -> Result<Option<Self>>;
+
+    /// Tells whether a producer has started since, or a service has accepted its input.
+    ///
+    /// Corrected input may equal the newest version, so that its run publishes nothing.
+    async fn has_later_run(&self, dataset: &Dataset, tail: &LogEntry) -> Result<bool>;
+}
+
+impl RefusalSearch for Refusal {
+    async fn after_newest_version(dataset: &Dataset, tail: &LogEntry) -> Result<Option<Self>> {
+        let refusals = Self::newest(dataset, Self::KEPT).await?;
+        Ok(refusals.into_iter().find(|refusal| refusal.version == tail.latest_version().next()))
+    }
+
+    async fn has_later_run(&self, dataset: &Dataset, tail: &LogEntry) -> Result<bool> {
+        let recent = last_entries(dataset, RECENT_ENTRIES).await?;
+        if recent.iter().any(|later| later.kind == EntryKind::Claim && later.at > self.at) {
+            return Ok(true);
+        }
+        let state = SourceState::find(dataset).await?.filter(|state| state.epoch >= tail.epoch);
+        Ok(state.is_some_and(|state| state.failure.is_none() && state.since > self.at))
+    }
+}
+
 fn shortened(reason: &str) -> String {
     match reason.char_indices().nth(REASON_LENGTH) {
         Some((end, _)) => format!("{}…", &reason[..end]),
@@ -194,6 +203,7 @@ mod tests {
 
     use super::*;
     use crate::store::Store;
+    use crate::store::objects::DatasetObjects;
 
     fn refusal(minute: u64) -> Refusal {
         Refusal {

@@ -8,6 +8,8 @@ use super::entry::LogEntry;
 use super::signature::verify;
 use crate::error::Result;
 use crate::identifiers::Sequence;
+use crate::store::objects::DatasetObjects;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, ObjectKind, ObjectName};
 
 /// The number of entries in memory above which those that a search has passed are dropped.
@@ -176,9 +178,8 @@ impl LogEntry {
     ///
     /// Only a claim raises the epoch, and only a commit the newest version. Between two entries with the same
     /// count, nothing else has happened.
-    #[doc(hidden)]
     #[must_use]
-    pub fn interventions(&self) -> u64 {
+    pub(crate) fn interventions(&self) -> u64 {
         self.sequence.0.saturating_sub(self.epoch.0).saturating_sub(self.latest_version().0)
     }
 }

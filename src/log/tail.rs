@@ -27,6 +27,9 @@ use crate::log::entry::{LogEntry, StoredEntry};
 use crate::log::error::LogError;
 use crate::log::guard::{Guard, Signed};
 use crate::log::signature::{Annex, verify};
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, StoreError};
 pub(crate) use web::Reached;
 
@@ -302,6 +305,7 @@ mod tests {
     use crate::announce::conformance::announcement;
     use crate::log::entry::tests::entry_numbered;
     use crate::store::faulty::{Faults, FaultyStore, environment};
+    use crate::store::objects::DatasetObjects;
 
     fn dataset(faults: Faults) -> (Arc<FaultyStore>, Dataset) {
         let store = Arc::new(FaultyStore::new(11, faults));

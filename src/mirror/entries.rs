@@ -9,6 +9,7 @@ use crate::error::Result;
 use crate::identifiers::Sequence;
 use crate::log::signature::verify;
 use crate::log::{LogEntry, StoredEntry, TailObject, numbers_after};
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectName, REQUESTS};
 
 /// Makes `tail` the tail in one step, although the log has another history that ends at entry `old`.

@@ -8,6 +8,7 @@ use super::source::{Relation, Source};
 use crate::error::Result;
 use crate::identifiers::Sequence;
 use crate::log::{LogEntry, Marker, Role, Tail, TailObject};
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, ObjectName};
 
 /// Returns the role of a mirror, and when it was last in sync with its source; `None` for any other dataset.

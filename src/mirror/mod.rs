@@ -24,7 +24,6 @@ use tokio::sync::Mutex;
 
 pub use error::is_refusal;
 pub use promotion::{Promotion, promote};
-#[doc(hidden)]
 pub use {
     freshness::{divergence, last_sync},
     promotion::promote_with,
@@ -40,6 +39,8 @@ use crate::keys::Keys;
 use crate::loader::LoadError;
 use crate::log::{Announcer, LogEntry, Marker, Role, StoredEntry, Tail};
 use crate::progress::Progress;
+use crate::store::dataset::DatasetInternals;
+use crate::store::web::WebDataset;
 use crate::store::{Dataset, StoreError};
 use error::MirrorError;
 use reports::ReportSweeper;
@@ -167,7 +168,6 @@ impl Mirror {
     }
 
     /// Returns a writer for the note that tells readers whether the source was deleted.
-    #[doc(hidden)]
     #[must_use]
     pub fn source_note(&self) -> SourceNoteWriter {
         SourceNoteWriter::new(&self.from, &self.to)

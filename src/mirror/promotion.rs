@@ -13,6 +13,7 @@ use crate::identifiers::Sequence;
 use crate::loader::Chain;
 use crate::log::{Claim, LogEntry, Marker, Role, Tail};
 use crate::signing::Signer;
+use crate::store::trust::DatasetTrust;
 use crate::store::{Dataset, Writers, ensure_supported};
 
 /// The result of [`promote`].

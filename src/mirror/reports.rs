@@ -7,6 +7,7 @@ use crate::fleet::Fleet;
 use crate::identifiers::Version;
 use crate::log::{LogEntry, TailObject};
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 /// The time between two sweeps, as for the retention of a producer service.
 const INTERVAL: Duration = Duration::from_secs(3600);

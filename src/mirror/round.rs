@@ -13,6 +13,8 @@ use crate::log::signature::Annex;
 use crate::log::{LogEntry, Marker, Role, StoredEntry, TailObject};
 use crate::omitted::{self, Omissions};
 use crate::rules;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 
 /// The limit of a marker is at least so many entries above the tail. A promotion therefore also skips what the source has appended meanwhile.
 pub(super) const MARGIN: u64 = 1_000_000;

@@ -12,6 +12,7 @@ use crate::loader::Chain;
 use crate::log::signature::Annex;
 use crate::log::{EntryKind, LogEntry, Marker, Role, StoredEntry, Tail, TailObject};
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 /// The source at one moment.
 pub(super) struct Source {

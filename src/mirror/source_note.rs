@@ -11,6 +11,7 @@ use crate::error::Result;
 use crate::identifiers::ContentHash;
 use crate::log::{Marker, Role};
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 const NAME: &str = "mirror/source";
 const LIMIT_BYTES: u64 = 4096;

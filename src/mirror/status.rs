@@ -12,6 +12,7 @@ use crate::loader::{Chain, try_cold_start};
 use crate::log::signature::{Annex, verify};
 use crate::log::{LogEntry, Marker, Role, TailObject};
 use crate::store::Dataset;
+use crate::store::web::WebDataset;
 
 /// What the marker of a mirror says. Over HTTP it cannot be read, and each mirror is `Mirror`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

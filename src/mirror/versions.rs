@@ -18,6 +18,7 @@ use crate::progress::{Progress, Stage, Unit};
 use crate::retention::obsolete::{attempt_of, obsolete_entries};
 use crate::retention::remnants::Remnants;
 use crate::retention::scope::list_up_to;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectKind, ObjectName, REQUESTS};
 
 /// What the mirror has already.

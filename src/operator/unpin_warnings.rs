@@ -4,6 +4,7 @@ use super::Operator;
 use super::checked_unpin::releases_newest;
 use crate::error::Result;
 use crate::log::liveness::SourceState;
+use crate::log::refusal::RefusalSearch;
 use crate::log::{LogEntry, LogSearch, PublishOutcome, Refusal};
 use crate::store::Dataset;
 

@@ -7,6 +7,7 @@ use super::stored_rules::StoredRules;
 use super::{CycleListener, DEFAULT_SNAPSHOT_EVERY, Producer, RuleCompiler, Standby, Validator};
 use crate::advice::{Wording, command_line};
 use crate::announce::Bus;
+use crate::cache::precedence::StoreStateSettings;
 use crate::cache::{Memory, Spool, StateDirectoryOptions};
 use crate::error::Result;
 use crate::format::{BlobWriterOptions, Compression, Deltas, ensure_storable};
@@ -133,39 +134,6 @@ impl ProducerBuilder {
     #[must_use]
     pub fn validator(mut self, validator: impl Validator + 'static) -> Self {
         self.settings.validators.push(Arc::new(validator));
-        self
-    }
-
-    /// Passes the warnings, such as those about lost fields, to `warn`, instead of the log.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn warnings(mut self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self {
-        self.settings.warn = Arc::new(warn);
-        self
-    }
-
-    /// Makes each cycle obey the [stored rules](crate::rules) of the dataset, except for rollbacks.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn stored_rules(mut self, compiler: RuleCompiler) -> Self {
-        (self.settings.rules.compiler, self.skips_rules) = (Some(compiler), None);
-        self
-    }
-
-    /// Leaves the stored rules unread, and notes `why` in the log.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn skip_stored_rules(mut self, why: &str) -> Self {
-        (self.settings.rules.compiler, self.skips_rules) = (None, Some(why.to_owned()));
-        self.settings.rules.skips_knowingly = true;
-        self
-    }
-
-    /// Publishes a version if only the schema has changed. By default, a new field or reference waits for the next change of a record.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn publish_schema_changes(mut self) -> Self {
-        self.settings.publishes_schema = true;
         self
     }
 
@@ -337,16 +305,6 @@ impl ProducerBuilder {
         self.stand_by()?.start().await
     }
 
-    /// Says whether the cycles compare all records with the newest version, which is faster with plain rows.
-    ///
-    /// Otherwise packed rows stay packed until the first full cycle.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn compares_all_records(mut self, compares_all: bool) -> Self {
-        self.compares_all_records = compares_all;
-        self
-    }
-
     /// Creates a producer that can [look at the newest version](Standby::newest) before it starts, or [wait](Standby::take_over) until no other
     /// producer is live.
     ///
@@ -378,5 +336,58 @@ impl ProducerBuilder {
         log.tail().keep_position_in(loader.segments().state_directory());
         let purger = Box::new(Purger::new(&loader)?);
         Ok(Standby { settings, log, loader, loaded: None, purger })
+    }
+}
+
+/// Methods of [`ProducerBuilder`] that only Hollowcast's own crates use.
+pub trait ProducerBuilderInternals {
+    /// Passes the warnings, such as those about lost fields, to `warn`, instead of the log.
+    #[must_use]
+    fn warnings(self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self;
+
+    /// Makes each cycle obey the stored rules of the dataset, except for rollbacks.
+    #[must_use]
+    fn stored_rules(self, compiler: RuleCompiler) -> Self;
+
+    /// Leaves the stored rules unread, and notes `why` in the log.
+    #[must_use]
+    fn skip_stored_rules(self, why: &str) -> Self;
+
+    /// Publishes a version if only the schema has changed. By default, a new field or reference waits for the next change of a record.
+    #[must_use]
+    fn publish_schema_changes(self) -> Self;
+
+    /// Says whether the cycles compare all records with the newest version, which is faster with plain rows.
+    ///
+    /// Otherwise packed rows stay packed until the first full cycle.
+    #[must_use]
+    fn compares_all_records(self, compares_all: bool) -> Self;
+}
+
+impl ProducerBuilderInternals for ProducerBuilder {
+    fn warnings(mut self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        self.settings.warn = Arc::new(warn);
+        self
+    }
+
+    fn stored_rules(mut self, compiler: RuleCompiler) -> Self {
+        (self.settings.rules.compiler, self.skips_rules) = (Some(compiler), None);
+        self
+    }
+
+    fn skip_stored_rules(mut self, why: &str) -> Self {
+        (self.settings.rules.compiler, self.skips_rules) = (None, Some(why.to_owned()));
+        self.settings.rules.skips_knowingly = true;
+        self
+    }
+
+    fn publish_schema_changes(mut self) -> Self {
+        self.settings.publishes_schema = true;
+        self
+    }
+
+    fn compares_all_records(mut self, compares_all: bool) -> Self {
+        self.compares_all_records = compares_all;
+        self
     }
 }

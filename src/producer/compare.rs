@@ -10,6 +10,7 @@ use super::staged_records::{
 use crate::cache::MappedSpool;
 use crate::format::sections::changes::{Change, ChangeCounts, Written};
 use crate::identifiers::{Fingerprint, KeyHash};
+use crate::state::packed::PackedRow;
 use crate::state::{Position, Row, RowError, State, Table};
 use crate::wire::{StructReader, row_equals};
 

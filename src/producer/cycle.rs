@@ -19,6 +19,7 @@ use crate::format::{FinishedBlob, Tags, ensure_storable};
 use crate::loader::RowForm;
 use crate::log::{LogError, Refusal, Staging};
 use crate::progress::{Stage, Unit};
+use crate::store::dataset::DatasetInternals;
 use crate::workers;
 
 /// Options of one cycle.

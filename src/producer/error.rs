@@ -2,6 +2,7 @@
 
 use super::Verdict;
 use super::staged_records::StageError;
+use crate::advice::message::MessageInternals;
 use crate::advice::{Advice, Message, Wording, command_line};
 use crate::cache::CacheError;
 use crate::error::{Classify, ErrorKind};

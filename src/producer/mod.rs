@@ -42,12 +42,13 @@
 // A cycle passes through these modules in this order: `newest` restores the version to build on, `writer` and `staged_records` take the stated
 // records, `compare` finds the changes, `prepare` encodes them, `validate` judges them, `publish` uploads and commits them.
 mod background_snapshot;
-mod builder;
+pub(crate) mod builder;
 mod compare;
 mod cycle;
 pub mod distributed;
 mod dry_run;
 mod error;
+pub(crate) mod internals;
 mod left_behind;
 mod listener;
 mod loss_warning;
@@ -56,18 +57,18 @@ mod omitted_columns;
 mod prepare;
 mod publish;
 mod recheck;
-mod remembered;
+pub(crate) mod remembered;
 mod republish;
-mod rollback;
-mod snapshot_builder;
+pub(crate) mod rollback;
+pub(crate) mod snapshot_builder;
 mod snapshot_policy;
 mod staged_records;
-mod standby;
+pub(crate) mod standby;
 mod stored_rules;
 mod tracker;
-mod unfilled;
-mod validate;
-mod writer;
+pub(crate) mod unfilled;
+pub(crate) mod validate;
+pub(crate) mod writer;
 
 use std::ffi::OsStr;
 use std::sync::Arc;
@@ -87,20 +88,17 @@ pub use error::ProducerError;
 pub use listener::{
     CycleEvent, CycleKind, CycleListener, CycleOutcome, CycleStage, CycleStep, Publication, PublishedBytes,
 };
-#[doc(hidden)]
-pub use remembered::Remembered;
+pub(crate) use remembered::Remembered;
 pub(crate) use republish::republish;
 pub use snapshot_builder::{SnapshotBuilder, SnapshotOutcome};
 pub use snapshot_policy::DEFAULT_SNAPSHOT_EVERY;
-pub use standby::{Standby, StandbyListener};
-#[doc(hidden)]
-pub use stored_rules::RuleCompiler;
+pub use standby::Standby;
+pub(crate) use stored_rules::RuleCompiler;
+pub(crate) use validate::Scope;
 pub use validate::{
     Candidate, ChangedRecord, ChangedRecords, Check, CountChange, DanglingReferences, Finding, Limit,
     MAX_EXAMPLES, MinimumCount, RemovedKeys, Validator, Verdict,
 };
-#[doc(hidden)]
-pub use validate::{RangeValidator, Scope};
 pub use writer::{ChangeWriter, Writer};
 
 use crate::announce::{HintWriter, PATIENCE};
@@ -246,21 +244,6 @@ impl Producer {
         {
             tracing::warn!(%error, "the state of the producer cannot be compacted");
         }
-    }
-
-    /// Tells whether the stored rules have changed since the last cycle, so that a refused version is worth another try. Costs a request.
-    #[doc(hidden)]
-    pub fn has_new_rules(&mut self) -> BoxFuture<'_, bool> {
-        let Self { settings, log, newest, .. } = self;
-        settings.rules.have_changed(log.tail(), newest).map(|changed| changed.unwrap_or(false)).boxed()
-    }
-
-    /// Tells once that [`Producer::restore`] has found a new pin of everyone, so that a refused version is worth
-    /// another try.
-    #[doc(hidden)]
-    pub fn notices_new_pin(&mut self) -> bool {
-        let pinned = self.entry.pinned_version();
-        std::mem::replace(&mut self.known_pin, pinned) != pinned && pinned.is_some()
     }
 
     /// Stops the producer and releases the dataset, so that the next producer need not wait.

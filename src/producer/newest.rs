@@ -12,6 +12,7 @@ use crate::loader::{Loaded, REPLANS, VersionLoader};
 use crate::log::{LogEntry, Ownership, Tail};
 use crate::schema::{Compatibility, Schema};
 use crate::state::State;
+use crate::store::dataset::DatasetInternals;
 use crate::unfilled::{FieldsByType, Stated};
 
 /// The newest version of the dataset.

@@ -18,6 +18,7 @@ use crate::identifiers::{DatasetId, Epoch};
 use crate::omitted::path::ColumnPath;
 use crate::schema::Schema;
 use crate::state::Row;
+use crate::state::packed::PackedRow;
 use crate::store::Dataset;
 use crate::unfilled::{FieldsByType, Spelling, Stated};
 use crate::wire::DynamicStruct;

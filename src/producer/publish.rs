@@ -21,6 +21,7 @@ use crate::log::{Commit, Hold, HoldReason, SnapshotReference, Staging};
 use crate::progress::{Stage, Unit};
 use crate::state::State;
 use crate::store::ObjectName;
+use crate::store::dataset::DatasetInternals;
 
 impl Producer {
     /// Publishes a version (keeps R3, R4), which `restores` the content of an older one after a rollback.

@@ -26,6 +26,7 @@ use crate::cache::{CacheError, DueFiles};
 use crate::error::{Error, ErrorKind, Result};
 use crate::segment::Segment;
 use crate::state::EncodeError;
+use crate::store::dataset::DatasetInternals;
 use crate::workers;
 
 /// The longest time for which a producer trusts a file.

@@ -66,11 +66,18 @@ impl Remembered {
     }
 }
 
-impl Standby {
+/// Methods of [`Standby`] that only Hollowcast's own crates use.
+pub trait StandbyOmissions {
     /// Reads what the dataset remembers, after [`Standby::newest`] was tried.
-    #[doc(hidden)]
     #[must_use]
-    pub fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>> {
+    fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>>;
+
+    /// As [`Producer::set_omissions`].
+    fn set_omissions(&mut self, omissions: Option<Omissions>);
+}
+
+impl StandbyOmissions for Standby {
+    fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>> {
         async move {
             let Some(tail) = self.log.tail().known() else { return Ok(Remembered::default()) };
             let newest = (tail.entry.dataset, tail.entry.latest_version());
@@ -80,40 +87,12 @@ impl Standby {
         .boxed()
     }
 
-    /// As [`Producer::set_omissions`].
-    #[doc(hidden)]
-    pub fn set_omissions(&mut self, omissions: Option<Omissions>) {
+    fn set_omissions(&mut self, omissions: Option<Omissions>) {
         self.settings.omissions = omissions;
     }
 }
 
 impl Producer {
-    /// The dataset.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn dataset(&self) -> &Dataset {
-        self.log.dataset()
-    }
-
-    /// Reads what the dataset remembers at the newest version.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>> {
-        async move {
-            self.refresh().await?;
-            let newest = (self.entry.dataset, self.version());
-            Remembered::at(self.log.dataset(), newest, self.newest.manifest.as_deref()).await
-        }
-        .boxed()
-    }
-
-    /// Sets the omissions of the next versions. With `None`, they pass those of the newest version on.
-    #[doc(hidden)]
-    pub fn set_omissions(&mut self, omissions: Option<Omissions>) {
-        self.settings.known_omissions.take_if(|_| omissions.is_some());
-        self.settings.omissions = omissions;
-    }
-
     /// Adds the omissions to the tags of a manifest.
     pub(super) fn list_omissions(&self, tags: &mut Tags) {
         let passed_on = || omissions_of(self.newest.manifest.as_deref());
@@ -144,6 +123,40 @@ impl Producer {
                 "the dataset would forget its omitted columns if its newest manifest were lost, because their copy cannot be stored: {error}"
             ));
         }
+    }
+}
+
+/// Methods of [`Producer`] that only Hollowcast's own crates use.
+pub trait ProducerOmissions {
+    /// The dataset.
+    #[must_use]
+    fn dataset(&self) -> &Dataset;
+
+    /// Reads what the dataset remembers at the newest version.
+    #[must_use]
+    fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>>;
+
+    /// Sets the omissions of the next versions. With `None`, they pass those of the newest version on.
+    fn set_omissions(&mut self, omissions: Option<Omissions>);
+}
+
+impl ProducerOmissions for Producer {
+    fn dataset(&self) -> &Dataset {
+        self.log.dataset()
+    }
+
+    fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>> {
+        async move {
+            self.refresh().await?;
+            let newest = (self.entry.dataset, self.version());
+            Remembered::at(self.log.dataset(), newest, self.newest.manifest.as_deref()).await
+        }
+        .boxed()
+    }
+
+    fn set_omissions(&mut self, omissions: Option<Omissions>) {
+        self.settings.known_omissions.take_if(|_| omissions.is_some());
+        self.settings.omissions = omissions;
     }
 }
 

@@ -15,6 +15,7 @@ use crate::loader::{Chain, VersionLoader};
 use crate::log::{Commit, SnapshotReference, Staging};
 use crate::progress::{Progress, Stage, Unit};
 use crate::state::{State, Step};
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Dataset, ObjectName};
 use crate::workers;
 

@@ -15,6 +15,7 @@ use crate::identifiers::{Fingerprint, Version};
 use crate::loader::{Chain, Loaded, VersionLoader};
 use crate::log::Staging;
 use crate::schema::TypeFilter;
+use crate::state::packed::PackedRow;
 use crate::state::{Row, State};
 use crate::wire::gather;
 use crate::workers;
@@ -79,35 +80,6 @@ impl Producer {
 }
 
 impl Standby {
-    /// Returns the result that [`Producer::rollback_with`] would have. Like [`Standby::dry_run`], it writes nothing.
-    #[doc(hidden)]
-    pub async fn dry_run_rollback(&mut self, version: Version, options: CycleOptions) -> Result<DryRun> {
-        let (loader, kind) = (self.loader.clone(), CycleKind::Rollback(version));
-        let (newest, old) = self.load_for_rollback(&loader, version, &options).await?;
-        let (options, baseline) = restoring(&old, &newest, options)?;
-        self.settings.rules.update(kind, self.log.tail(), &newest).await?;
-        let writer = CycleWriter::new(kind, &self.settings.schema, baseline, self.settings.spool(&loader));
-        let writer = workers::run(move || copy(&old.state, writer)).await?;
-        self.complete_dry_run(newest, options, writer).await
-    }
-
-    /// Fails if the schemas or the options show that a rollback would fail. It loads no records.
-    #[doc(hidden)]
-    pub async fn check_rollback(&mut self, version: Version, options: &CycleOptions) -> Result<()> {
-        let loader = self.loader.clone().with_types(TypeFilter::only(None::<&str>));
-        let (newest, old) = self.load_for_rollback(&loader, version, options).await?;
-        newest.baseline(CycleKind::Rollback(version), old.state.schema(), options).map(drop)
-    }
-
-    /// Fails if [`Standby::start`] would give up at once, because another producer is live. It writes nothing.
-    #[doc(hidden)]
-    pub async fn check_owner(&mut self) -> Result<()> {
-        if self.settings.takeover == TakeoverPolicy::Refuse {
-            self.log.admit(TakeoverPolicy::Refuse).await?;
-        }
-        Ok(())
-    }
-
     async fn load_for_rollback(
         &mut self,
         loader: &VersionLoader,
@@ -120,6 +92,43 @@ impl Standby {
         let newest = newest::read(&self.settings, loader, None, self.log.tail()).await?;
         let old = loader.load(&chain, Some(version), newest.loaded().as_ref()).await?;
         Ok((newest, old))
+    }
+}
+
+/// Methods of [`Standby`] that only Hollowcast's own crates use.
+pub trait StandbyChecks {
+    /// Returns the result that [`Producer::rollback_with`] would have. Like [`Standby::dry_run`], it writes nothing.
+    async fn dry_run_rollback(&mut self, version: Version, options: CycleOptions) -> Result<DryRun>;
+
+    /// Fails if the schemas or the options show that a rollback would fail. It loads no records.
+    async fn check_rollback(&mut self, version: Version, options: &CycleOptions) -> Result<()>;
+
+    /// Fails if [`Standby::start`] would give up at once, because another producer is live. It writes nothing.
+    async fn check_owner(&mut self) -> Result<()>;
+}
+
+impl StandbyChecks for Standby {
+    async fn dry_run_rollback(&mut self, version: Version, options: CycleOptions) -> Result<DryRun> {
+        let (loader, kind) = (self.loader.clone(), CycleKind::Rollback(version));
+        let (newest, old) = self.load_for_rollback(&loader, version, &options).await?;
+        let (options, baseline) = restoring(&old, &newest, options)?;
+        self.settings.rules.update(kind, self.log.tail(), &newest).await?;
+        let writer = CycleWriter::new(kind, &self.settings.schema, baseline, self.settings.spool(&loader));
+        let writer = workers::run(move || copy(&old.state, writer)).await?;
+        self.complete_dry_run(newest, options, writer).await
+    }
+
+    async fn check_rollback(&mut self, version: Version, options: &CycleOptions) -> Result<()> {
+        let loader = self.loader.clone().with_types(TypeFilter::only(None::<&str>));
+        let (newest, old) = self.load_for_rollback(&loader, version, options).await?;
+        newest.baseline(CycleKind::Rollback(version), old.state.schema(), options).map(drop)
+    }
+
+    async fn check_owner(&mut self) -> Result<()> {
+        if self.settings.takeover == TakeoverPolicy::Refuse {
+            self.log.admit(TakeoverPolicy::Refuse).await?;
+        }
+        Ok(())
     }
 }
 

@@ -14,6 +14,8 @@ use crate::log::{AddSnapshot, Log, LogEntry, LogError, SnapshotReference, ensure
 use crate::progress::{Stage, Unit};
 use crate::state::Compaction;
 use crate::store::ObjectName;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 use crate::workers;
 
 /// Adds snapshots to published versions, from any host and at any time, without a producer.
@@ -73,13 +75,6 @@ impl SnapshotBuilder {
             blobs,
             compression: Some(compression),
         }
-    }
-
-    /// Chooses the level of zstd by the size of each snapshot, as a producer does for background snapshots.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn compression_by_size(self) -> Self {
-        Self { compression: None, ..self }
     }
 
     /// Sets the message that the log shows for each snapshot.
@@ -163,6 +158,19 @@ impl SnapshotBuilder {
             }
         };
         Ok(AddedSnapshot { outcome, entry: appended.tail, compaction })
+    }
+}
+
+/// Methods of [`SnapshotBuilder`] that only Hollowcast's own crates use.
+pub trait SnapshotBuilderInternals {
+    /// Chooses the level of zstd by the size of each snapshot, as a producer does for background snapshots.
+    #[must_use]
+    fn compression_by_size(self) -> Self;
+}
+
+impl SnapshotBuilderInternals for SnapshotBuilder {
+    fn compression_by_size(self) -> Self {
+        Self { compression: None, ..self }
     }
 }
 

@@ -23,6 +23,7 @@ use crate::log::{Log, LogEntry, LogError, Ownership, Tail};
 use crate::schema::Schema;
 use crate::state::{CompactionThresholds, State};
 use crate::store::Writers;
+use crate::store::dataset::DatasetInternals;
 
 /// The first pause after a failure. Most failures are short.
 const FIRST_RETRY: Duration = Duration::from_millis(500);
@@ -70,7 +71,6 @@ pub struct Standby {
 }
 
 /// Learns whether a [`Standby`] could take over.
-#[doc(hidden)]
 pub trait StandbyListener: Send + Sync {
     /// The standby has accepted the log, and waits for its owner.
     fn waits(&self);
@@ -89,17 +89,6 @@ impl Standby {
     #[must_use]
     pub fn take_over(self) -> BoxFuture<'static, Result<Producer>> {
         self.take_over_unless(|_| false, None)
-    }
-
-    /// Like [`Standby::take_over`], but fails if the store has no space for the claim, so that the caller can delete old versions.
-    /// Tells `listener` how the wait goes.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn take_over_telling(
-        self,
-        listener: Arc<dyn StandbyListener>,
-    ) -> BoxFuture<'static, Result<Producer>> {
-        self.take_over_unless(LogError::is_full, Some(listener))
     }
 
     fn take_over_unless(
@@ -207,6 +196,20 @@ impl Standby {
             rechecked: Rechecked::Nothing,
             allowance,
         })
+    }
+}
+
+/// Methods of [`Standby`] that only Hollowcast's own crates use.
+pub trait StandbyTakeover {
+    /// Like [`Standby::take_over`], but fails if the store has no space for the claim, so that the caller can delete old versions.
+    /// Tells `listener` how the wait goes.
+    #[must_use]
+    fn take_over_telling(self, listener: Arc<dyn StandbyListener>) -> BoxFuture<'static, Result<Producer>>;
+}
+
+impl StandbyTakeover for Standby {
+    fn take_over_telling(self, listener: Arc<dyn StandbyListener>) -> BoxFuture<'static, Result<Producer>> {
+        self.take_over_unless(LogError::is_full, Some(listener))
     }
 }
 

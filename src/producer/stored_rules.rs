@@ -10,7 +10,7 @@ use crate::log::Tail;
 use crate::rules::{Rule, RuleReader, RulesError, Seal, TAG};
 
 /// Turns a stored rule into a validator. An error refuses each version.
-pub type RuleCompiler = fn(&Rule) -> Result<Arc<dyn Validator>>;
+pub(crate) type RuleCompiler = fn(&Rule) -> Result<Arc<dyn Validator>>;
 
 /// Follows the rules of the dataset from cycle to cycle.
 #[derive(Default)]

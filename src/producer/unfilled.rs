@@ -12,27 +12,6 @@ use crate::store::Dataset;
 use crate::unfilled::{FieldsByType, UNFILLED, lacking_fields, next_list};
 
 impl Producer {
-    /// Returns the fields that the newest version does not fill.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn unfilled_fields(&self) -> FieldsByType {
-        self.newest.unfilled()
-    }
-
-    /// Says which fields of the producer's schema the records of the next cycles lack, for the types in `lacking`.
-    ///
-    /// Stored fields that the schema itself lacks need not be named.
-    #[doc(hidden)]
-    pub fn set_lacking_fields(&mut self, lacking: FieldsByType) {
-        self.settings.lacking.0.extend(lacking.0);
-    }
-
-    /// Names the types whose records may lack fields that nobody can name, such as copies of an older writer's.
-    #[doc(hidden)]
-    pub fn set_uncertain_types(&mut self, types: Vec<String>) {
-        self.settings.uncertain_types = types;
-    }
-
     /// Adds the list of unfilled fields to the tags of a manifest.
     pub(super) fn list_unfilled(&self, unfilled: &FieldsByType, tags: &mut Tags) {
         if !UNFILLED.write(unfilled, tags) && !UNFILLED.write(&unfilled.iter().collect(), tags) {
@@ -46,45 +25,83 @@ impl Producer {
     }
 }
 
-impl Standby {
-    /// The dataset.
-    #[doc(hidden)]
+/// Methods of [`Producer`] that only Hollowcast's own crates use.
+pub trait ProducerFields {
+    /// Returns the fields that the newest version does not fill.
     #[must_use]
-    pub fn dataset(&self) -> &Dataset {
+    fn unfilled_fields(&self) -> FieldsByType;
+
+    /// Says which fields of the producer's schema the records of the next cycles lack, for the types in `lacking`.
+    ///
+    /// Stored fields that the schema itself lacks need not be named.
+    fn set_lacking_fields(&mut self, lacking: FieldsByType);
+
+    /// Names the types whose records may lack fields that nobody can name, such as copies of an older writer's.
+    fn set_uncertain_types(&mut self, types: Vec<String>);
+}
+
+impl ProducerFields for Producer {
+    fn unfilled_fields(&self) -> FieldsByType {
+        self.newest.unfilled()
+    }
+
+    fn set_lacking_fields(&mut self, lacking: FieldsByType) {
+        self.settings.lacking.0.extend(lacking.0);
+    }
+
+    fn set_uncertain_types(&mut self, types: Vec<String>) {
+        self.settings.uncertain_types = types;
+    }
+}
+
+/// Methods of [`Standby`] that only Hollowcast's own crates use.
+pub trait StandbyFields {
+    /// The dataset.
+    #[must_use]
+    fn dataset(&self) -> &Dataset;
+
+    /// Returns the fields that the loaded version does not fill.
+    #[must_use]
+    fn unfilled_fields(&self) -> FieldsByType;
+
+    /// Tells whether the producer of the loaded version has called [`Standby::set_undeclared_fields`].
+    #[must_use]
+    fn follows_declarations(&self) -> bool;
+
+    /// As [`Standby::set_lacking_fields`], for a producer that declares its fields.
+    fn set_undeclared_fields(&mut self, lacking: FieldsByType);
+
+    /// As [`Producer::set_lacking_fields`].
+    fn set_lacking_fields(&mut self, lacking: FieldsByType);
+
+    /// As [`Producer::set_uncertain_types`].
+    fn set_uncertain_types(&mut self, types: Vec<String>);
+}
+
+impl StandbyFields for Standby {
+    fn dataset(&self) -> &Dataset {
         self.log.dataset()
     }
 
-    /// Returns the fields that the loaded version does not fill.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn unfilled_fields(&self) -> FieldsByType {
+    fn unfilled_fields(&self) -> FieldsByType {
         list_of(self.loaded.as_ref().and_then(|loaded| loaded.manifest.as_deref()))
     }
 
-    /// Tells whether the producer of the loaded version has called [`Standby::set_undeclared_fields`].
-    #[doc(hidden)]
-    #[must_use]
-    pub fn follows_declarations(&self) -> bool {
+    fn follows_declarations(&self) -> bool {
         let manifest = self.loaded.as_ref().and_then(|loaded| loaded.manifest.as_ref());
         manifest.is_some_and(|manifest| manifest.tags.contains_key(Manifest::DECLARED_TAG))
     }
 
-    /// As [`Standby::set_lacking_fields`], for a producer that declares its fields.
-    #[doc(hidden)]
-    pub fn set_undeclared_fields(&mut self, lacking: FieldsByType) {
+    fn set_undeclared_fields(&mut self, lacking: FieldsByType) {
         self.settings.declares_fields = true;
         self.set_lacking_fields(lacking);
     }
 
-    /// As [`Producer::set_lacking_fields`].
-    #[doc(hidden)]
-    pub fn set_lacking_fields(&mut self, lacking: FieldsByType) {
+    fn set_lacking_fields(&mut self, lacking: FieldsByType) {
         self.settings.lacking.0.extend(lacking.0);
     }
 
-    /// As [`Producer::set_uncertain_types`].
-    #[doc(hidden)]
-    pub fn set_uncertain_types(&mut self, types: Vec<String>) {
+    fn set_uncertain_types(&mut self, types: Vec<String>) {
         self.settings.uncertain_types = types;
     }
 }

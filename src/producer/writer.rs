@@ -1,7 +1,7 @@
 //! Takes the records that a cycle states.
 
 #[cfg(feature = "derive")]
-mod derived;
+pub(crate) mod derived;
 #[cfg(feature = "serde")]
 mod lacking;
 #[cfg(feature = "serde")]
@@ -58,16 +58,6 @@ impl Writer {
         }
     }
 
-    /// Returns a function that states a row of the [parent](Writer::parent) again, and tells whether this is the first statement of its key. `None` if
-    /// the records of the type must be added, because they have new labels to satisfy or the producer's schema lacks them.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn row_keeper(&self, index: TypeIndex) -> Option<impl Fn(RowId) -> bool + Sync> {
-        let (records, is_unknown) = (&self.0.records, &self.0.is_unknown[index.0 as usize]);
-        let may_keep = self.0.baseline.relabelled.is_empty() && !is_unknown.load(Ordering::Relaxed);
-        may_keep.then_some(move |row: RowId| records.keep(index.0 as usize, row.0))
-    }
-
     /// Returns the newest version, which the next one builds on. It has no records across a break.
     #[must_use]
     pub fn parent(&self) -> &State {
@@ -80,6 +70,22 @@ impl Writer {
     /// `Invalid` if there is no such type.
     pub fn type_index(&self, name: &str) -> Result<TypeIndex> {
         self.0.type_index(name)
+    }
+}
+
+/// Methods of [`Writer`] that only Hollowcast's own crates use.
+pub trait RowKeeper {
+    /// Returns a function that states a row of the [parent](Writer::parent) again, and tells whether this is the first statement of its key. `None` if
+    /// the records of the type must be added, because they have new labels to satisfy or the producer's schema lacks them.
+    #[must_use]
+    fn row_keeper(&self, index: TypeIndex) -> Option<impl Fn(RowId) -> bool + Sync>;
+}
+
+impl RowKeeper for Writer {
+    fn row_keeper(&self, index: TypeIndex) -> Option<impl Fn(RowId) -> bool + Sync> {
+        let (records, is_unknown) = (&self.0.records, &self.0.is_unknown[index.0 as usize]);
+        let may_keep = self.0.baseline.relabelled.is_empty() && !is_unknown.load(Ordering::Relaxed);
+        may_keep.then_some(move |row: RowId| records.keep(index.0 as usize, row.0))
     }
 }
 

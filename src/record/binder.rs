@@ -8,6 +8,7 @@ use super::private::Mapped;
 use super::scalar::{problem, within};
 use super::shape::{Compound, Description, Member, Origin, SOME, Shape, Tagging};
 use super::tagged::unreadable_enum;
+use crate::schema::logical::JoinLabels;
 use crate::schema::{DeclaredType, DefaultValue, Field, Logical, RecordType, Schema, StructIndex, Type};
 use crate::wire::element_size;
 

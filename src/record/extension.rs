@@ -9,6 +9,7 @@ use super::scalar::{problem, within};
 use super::shape::{Compound, Description, Member, Origin, SOME, Shape};
 use crate::error::Result;
 use crate::schema::MemberDeclaration::{self as Declared, Field, Group, Union};
+use crate::schema::declaration::MemberInternals;
 use crate::schema::infer::{field_name, struct_name};
 use crate::schema::{
     CollectionDeclaration, DeclaredType, Logical, Schema, SchemaDeclaration, StructIndex, Type, limits,

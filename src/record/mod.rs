@@ -63,8 +63,7 @@ use private::{Description, Mapped, Scalars, Shape, Source, Target, Uses};
 use crate::wire::RecordBuilder;
 
 /// What the code of the derive uses.
-#[doc(hidden)]
-pub mod private {
+pub(crate) mod private {
     pub use super::condition::{Amount, Asked, RangeEnd};
     pub use super::extension::continued;
     pub use super::plan::Plan;

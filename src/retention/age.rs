@@ -12,6 +12,8 @@ use crate::format::{MAX_LINKS, ManifestLink};
 use crate::identifiers::Version;
 use crate::loader::Chain;
 use crate::log::LogEntry;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectKind};
 
 /// Returns the oldest version that was the newest within `max_age`, or `limit` if that is older.

@@ -8,6 +8,7 @@ use super::obsolete::attempt_of;
 use crate::error::Result;
 use crate::identifiers::{Sequence, Version};
 use crate::log::{LogEntry, RaiseFloor};
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Dataset, ObjectName};
 
 /// Fewer versions than this are not worth a note.

@@ -11,6 +11,7 @@ use crate::error::Result;
 use crate::loader::Chain;
 use crate::log::LogEntry;
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 /// The history that the log can keep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

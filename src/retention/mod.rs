@@ -16,8 +16,9 @@
 //! ```
 
 mod age;
-mod backlog;
-mod limit;
+pub(crate) mod backlog;
+pub(crate) mod internals;
+pub(crate) mod limit;
 pub(crate) mod obsolete;
 mod policy;
 pub(crate) mod remnants;
@@ -25,9 +26,8 @@ pub(crate) mod scope;
 
 use futures::{StreamExt, TryStreamExt, stream};
 
+pub(crate) use limit::ShortHistory;
 pub use policy::RetentionPolicy;
-#[doc(hidden)]
-pub use {backlog::Backlog, limit::ShortHistory};
 
 use crate::error::Result;
 use crate::fleet::Fleet;
@@ -35,6 +35,7 @@ use crate::identifiers::Version;
 use crate::loader::Chain;
 use crate::log::{Log, LogEntry, LogError, RaiseFloor, Refusal};
 use crate::progress::{Progress, Stage, Unit};
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ListedObject, ObjectName, REQUESTS};
 use scope::Scope;
 
@@ -126,14 +127,6 @@ impl Retention {
             tracing::warn!(%error, "the reports of consumers that are gone cannot be deleted");
         }
         Ok(report)
-    }
-
-    /// Returns the history if the log cannot keep it for the `max_age` of the policy.
-    #[doc(hidden)]
-    pub async fn short_history(&self) -> Result<Option<ShortHistory>> {
-        let (dataset, max_age) = (self.log.dataset(), self.policy.max_age);
-        let find = |chain: Chain| async move { ShortHistory::find(dataset, chain.entry(), max_age).await };
-        Chain::despite_retention(dataset, find).await
     }
 
     async fn raise_and_delete(&mut self, progress: &dyn Progress) -> Result<RetentionReport> {

@@ -12,6 +12,7 @@ use crate::identifiers::{Attempt, Sequence, Version};
 use crate::loader::Chain;
 use crate::log::liveness::tail_if_owned;
 use crate::log::{LogEntry, Refusal, idle};
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS};
 
 /// Returns the objects that may be deleted after the log entry `tail`, in ascending order of versions, with log entries last.

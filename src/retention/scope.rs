@@ -6,6 +6,7 @@ use futures::future::try_join_all;
 use crate::format::MAX_LINKS;
 use crate::identifiers::Version;
 use crate::log::LogEntry;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, StoreError};
 
 /// The versions that can have obsolete objects.

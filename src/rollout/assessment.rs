@@ -14,6 +14,7 @@ use crate::identifiers::Sequence;
 use crate::loader::Chain;
 use crate::log::{Decision, LogEntry, RolloutState};
 use crate::small_message::read_message;
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Dataset, ObjectName};
 
 /// An unchanged assessment is stored again after this time, as a sign of life. It costs one small PUT.

@@ -15,6 +15,8 @@ use crate::fleet::{Details, Fleet, Member};
 use crate::identifiers::Sequence;
 use crate::loader::Chain;
 use crate::log::{Announcer, Decide, Decision, Log, LogEntry, LogError, Plan, Rollout};
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ManifestReference, ObjectName};
 
 /// The longest pause between two steps, each of which costs a LIST. Waits below 50 s get ten steps.

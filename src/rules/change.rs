@@ -10,6 +10,7 @@ use crate::format::ensure_storable;
 use crate::keys::TrustError;
 use crate::log::{Announcer, EntryKind, Log, LogEntry, Marker, Renewal, Tail, ensure_fit};
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 /// Maximum number of rounds that a change loses to others. One of them makes progress in each round.
 const ROUNDS: u32 = 64;

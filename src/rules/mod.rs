@@ -17,7 +17,7 @@ use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 
 pub(crate) use crate::log::Seal;
-pub use change::{Change, change, is_change};
+pub use change::{change, is_change};
 pub(crate) use copy::missing;
 pub(crate) use error::RulesError;
 pub(crate) use reader::RuleReader;

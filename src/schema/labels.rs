@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 use super::error::SchemaError;
 use super::logical::Logical;
 use super::model::{Field, FieldKind, FieldPath, Schema, StructDefinition, StructIndex, Type};
+use crate::schema::logical::JoinLabels;
 
 /// Labels by the name of a struct or group and the ordinal of its field. Both stay the same when a schema is extended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

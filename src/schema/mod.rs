@@ -18,7 +18,7 @@ mod annotations;
 mod assemble;
 mod collection;
 mod compatibility;
-mod declaration;
+pub(crate) mod declaration;
 mod default;
 mod equality;
 mod error;
@@ -30,7 +30,7 @@ mod labels;
 mod layout;
 pub mod limits;
 mod literal;
-mod logical;
+pub(crate) mod logical;
 mod model;
 mod names;
 mod nodes;
@@ -50,8 +50,7 @@ mod text;
 mod type_filter;
 mod wrappers;
 
-#[doc(hidden)]
-pub use crate::fields_by_type::FieldsByType;
+pub(crate) use crate::fields_by_type::FieldsByType;
 pub use annotations::ANNOTATIONS_FILE;
 pub use compatibility::Compatibility;
 pub use declaration::{
@@ -62,8 +61,7 @@ pub use error::SchemaError;
 pub use introspect::SchemaBuilder;
 pub(crate) use introspect::node_id_of;
 pub(crate) use labels::Labels;
-#[doc(hidden)]
-pub use logical::{ApparentType, address};
+pub(crate) use logical::{ApparentType, address};
 pub use logical::{Logical, LogicalError, TimeUnit};
 pub(crate) use logical::{Moment, is_compact_json};
 pub use model::{

@@ -48,7 +48,7 @@ pub fn fields_of<'s>(schema: &'s Schema, type_name: &str) -> Vec<StoredField<'s>
 
 /// Returns the fields of a type in `stored` that the schema of a writer lacks, without the fields within those.
 #[must_use]
-pub fn lacking_fields(stored: &Schema, own: &Schema, type_name: &str) -> BTreeSet<String> {
+pub(crate) fn lacking_fields(stored: &Schema, own: &Schema, type_name: &str) -> BTreeSet<String> {
     let known: HashSet<_> = fields_of(own, type_name).into_iter().map(|field| field.name).collect();
     let reached = walk(stored, type_name, |field| known.contains(&field.name));
     reached.into_iter().map(|field| field.name).filter(|name| !known.contains(name)).collect()

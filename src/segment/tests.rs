@@ -67,7 +67,7 @@ fn missing_rows_and_fields_are_none() {
     assert_eq!(list.len(), 2);
     assert!(list.get::<tag::Owned>(2).is_none());
     assert!(list.get::<tag::Owned>(u32::MAX).is_none());
-    assert!(RecordList::new(segment, 1).unwrap().is_empty());
+    assert_eq!(RecordList::new(segment, 1).unwrap().len(), 0);
 }
 
 #[test]

@@ -12,6 +12,7 @@ use crate::log::signature::{Annex, verify};
 use crate::log::{Claim, LogEntry, Marker, Operation, Renewal, Tail};
 use crate::producer::republish;
 use crate::rules;
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Writers, ensure_supported};
 
 /// The result of [`Signer::adopt`].

@@ -24,7 +24,8 @@
 //! append, so keys change without a restart.
 
 mod adopt;
-mod publishers;
+pub(crate) mod listing;
+pub(crate) mod publishers;
 mod repair;
 mod signer;
 mod survey;
@@ -32,13 +33,9 @@ mod survey;
 use bytes::Bytes;
 use futures::{Stream, StreamExt, TryStreamExt};
 
-pub use crate::keys::{
-    TrustError, defaults, ignore_defaults, key_pair, set_configured_defaults, set_defaults,
-};
+pub use crate::keys::{TrustError, set_defaults};
 pub use crate::log::Signed;
 pub use adopt::Adoption;
-#[doc(hidden)]
-pub use publishers::unlisted_publishers;
 pub use repair::RepairPlan;
 pub use signer::Signer;
 
@@ -47,7 +44,7 @@ use crate::identifiers::Sequence;
 use crate::keys::PublicKey;
 use crate::loader::Chain;
 use crate::log::signature::{Annex, verify};
-use crate::log::{LogEntry, LogError, Tail, newest_between, newest_first, newest_numbers, read_newest};
+use crate::log::{LogEntry, LogError, Tail, newest_first};
 use crate::store::Dataset;
 
 /// A log entry with the verdict on its signature.
@@ -93,29 +90,6 @@ pub fn signer_of(dataset: &Dataset, entry: &LogEntry) -> Option<Signed> {
 /// Any error of the store, and as [`Dataset::checks_signatures`]. Without keys, `Corrupt` if an entry cannot be read.
 pub async fn entries(dataset: &Dataset, limit: usize) -> Result<Vec<CheckedEntry>> {
     check_entries(dataset, newest_first(dataset, limit).await?).await
-}
-
-/// As [`entries`], for those above `known` and up to `last`. A process that follows the log does not list it again.
-#[doc(hidden)]
-pub async fn entries_between(
-    dataset: &Dataset,
-    known: Option<Sequence>,
-    last: Sequence,
-    limit: usize,
-) -> Result<Vec<CheckedEntry>> {
-    check_entries(dataset, newest_between(dataset, known, last, limit).await?).await
-}
-
-/// Lists the numbers of the newest `limit` entries, the oldest first, for [`entries_at`].
-#[doc(hidden)]
-pub async fn entry_numbers(dataset: &Dataset, limit: usize) -> Result<Vec<Sequence>> {
-    Ok(newest_numbers(dataset, limit).await?.into_iter().collect())
-}
-
-/// As [`entries`], for those with these numbers. A long log is read a part at a time.
-#[doc(hidden)]
-pub async fn entries_at(dataset: &Dataset, numbers: &[Sequence]) -> Result<Vec<CheckedEntry>> {
-    check_entries(dataset, read_newest(dataset, numbers.iter().copied().collect(), usize::MAX)).await
 }
 
 async fn check_entries(

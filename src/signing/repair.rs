@@ -13,6 +13,7 @@ use crate::keys::TrustError;
 use crate::log::signature::{Annex, verify};
 use crate::log::{Claim, LogEntry, LogError, StoredEntry, newest_first};
 use crate::rules;
+use crate::store::objects::DatasetObjects;
 use crate::store::{ObjectKind, ObjectName};
 
 /// The most numbers that a repair skips. Entries that are further ahead could use up all numbers.

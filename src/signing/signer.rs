@@ -12,6 +12,7 @@ use crate::log::liveness::HeartbeatTask;
 use crate::log::{Announcer, EntryKind, Log, LogEntry, Renewal, StoredEntry, Tail};
 use crate::progress::Progress;
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 /// Turns signing on and off, renews signatures and repairs the log. It needs no producer.
 pub struct Signer {

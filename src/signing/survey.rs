@@ -10,6 +10,7 @@ use crate::identifiers::Version;
 use crate::keys::Keys;
 use crate::loader::Chain;
 use crate::log::LogEntry;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectKind};
 
 /// The manifests and blobs in the store. Their presence and lengths count, and not their content, whose check would take hours in an emergency.

@@ -17,6 +17,7 @@ use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::{Fingerprint, KeyHash};
 use crate::part::Part;
+use crate::state::packed::PackedRow;
 use crate::wire::{StructReader, gather, prefetch_values, record_hash};
 
 /// The least number of changes for one task.
@@ -234,7 +235,6 @@ impl<'t> Effects<'t> {
 }
 
 /// An error while applying changes to a table.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
     #[error("section {section}: {error}")]

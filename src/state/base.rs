@@ -252,7 +252,6 @@ impl Shard {
 }
 
 /// An error while opening the shards of a base.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum BaseError {
     #[error("expected a power of two of shards, found {0}")]

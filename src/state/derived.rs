@@ -13,6 +13,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::format::sections::packed::Wanted;
 use crate::record::private::{Description, FromWords, IndexDescription, Mapped, Plan, Scalar, Scalars};
 use crate::record::{IndexOf, Node, Record, Value};
+use crate::state::packed::PackedRow;
 use crate::wire::mapping::MappingError;
 
 /// A [`Record`] that a state which lives for `'s` can return. The derive implements it.

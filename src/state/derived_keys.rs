@@ -10,6 +10,7 @@ use crate::error::Result;
 use crate::record::private::Scalar;
 use crate::record::{Node, Value};
 use crate::schema::Type;
+use crate::state::packed::PackedRow;
 use crate::wire::KeyKind;
 
 impl State {

@@ -9,6 +9,8 @@ use crate::error::Result;
 use crate::format::sections::packed::{UnpackedRow, Wanted};
 use crate::record::private::Mapped;
 use crate::record::{FieldCondition, FieldFilter};
+use crate::state::packed::PackedRow;
+use crate::state::scan::TableScans;
 use crate::wire::StructReader;
 
 impl State {

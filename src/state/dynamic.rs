@@ -9,6 +9,7 @@ use super::typed::{table_index, whole_table_index};
 use super::{Row, State, Table, TableMismatch};
 use crate::error::{Error, Result};
 use crate::schema::{RecordType, Schema};
+use crate::state::packed::PackedRow;
 use crate::wire::{DynamicStruct, KeyError, StructReader};
 
 /// Reads the records of one type in one state, without generated code. Records are borrowed from the state and never copied.
@@ -67,17 +68,6 @@ impl<'s> DynamicTable<'s> {
         Ok(self.row(key)?.map(|row| self.record(row)))
     }
 
-    /// As [`DynamicTable::get`], without reading the plain row.
-    #[doc(hidden)]
-    #[inline]
-    pub fn row<'k>(self, key: impl NaturalKey<'k>) -> Result<Option<Row<'s>>> {
-        Ok(match natural_key_bytes(self.schema, self.table, key)? {
-            Some(bytes) => self.table.get_in_part(bytes.as_ref())?,
-            // No record has this key, but only one part may say so.
-            None => self.table.check_key(&[]).map(|()| None)?,
-        })
-    }
-
     /// Returns the result of [`DynamicTable::get`] for each key, in the order of the keys.
     ///
     /// This is faster than a loop, because the processor waits for the memory of up to 32 records at the same time.
@@ -89,12 +79,6 @@ impl<'s> DynamicTable<'s> {
         keys: impl IntoIterator<Item: NaturalKey<'k>>,
     ) -> Result<Vec<Option<DynamicStruct<'s>>>> {
         self.map_many(keys, |row| self.record(row))
-    }
-
-    /// As [`DynamicTable::get_many`], without reading the plain rows.
-    #[doc(hidden)]
-    pub fn rows<'k>(self, keys: impl IntoIterator<Item: NaturalKey<'k>>) -> Result<Vec<Option<Row<'s>>>> {
-        self.map_many(keys, |row| row)
     }
 
     fn map_many<'k, R>(
@@ -172,12 +156,6 @@ impl<'s> DynamicTable<'s> {
         self.key_in(row.reader())
     }
 
-    /// Passes the result of [`DynamicTable::key`] to `read`, without reading the plain row.
-    #[doc(hidden)]
-    pub fn with_key<R>(self, row: Row<'s>, read: impl FnOnce(KeyValues<'_>) -> R) -> Result<R> {
-        row.with_key(|record| self.key_in(record).map(read))
-    }
-
     fn key_in(self, record: StructReader<'s>) -> Result<KeyValues<'s>> {
         let RecordType { name, structure, key, .. } = self.record_type;
         if key.is_empty() {
@@ -190,5 +168,36 @@ impl<'s> DynamicTable<'s> {
             Ok(KeyValue::of(record.at(path)?).ok_or_else(null)?)
         });
         values.collect::<Result<_>>().map(KeyValues)
+    }
+}
+
+/// Methods of [`DynamicTable`] that only Hollowcast's own crates use.
+pub trait DynamicRows<'s> {
+    /// As [`DynamicTable::get`], without reading the plain row.
+    fn row<'k>(self, key: impl NaturalKey<'k>) -> Result<Option<Row<'s>>>;
+
+    /// As [`DynamicTable::get_many`], without reading the plain rows.
+    fn rows<'k>(self, keys: impl IntoIterator<Item: NaturalKey<'k>>) -> Result<Vec<Option<Row<'s>>>>;
+
+    /// Passes the result of [`DynamicTable::key`] to `read`, without reading the plain row.
+    fn with_key<R>(self, row: Row<'s>, read: impl FnOnce(KeyValues<'_>) -> R) -> Result<R>;
+}
+
+impl<'s> DynamicRows<'s> for DynamicTable<'s> {
+    #[inline]
+    fn row<'k>(self, key: impl NaturalKey<'k>) -> Result<Option<Row<'s>>> {
+        Ok(match natural_key_bytes(self.schema, self.table, key)? {
+            Some(bytes) => self.table.get_in_part(bytes.as_ref())?,
+            // No record has this key, but only one part may say so.
+            None => self.table.check_key(&[]).map(|()| None)?,
+        })
+    }
+
+    fn rows<'k>(self, keys: impl IntoIterator<Item: NaturalKey<'k>>) -> Result<Vec<Option<Row<'s>>>> {
+        self.map_many(keys, |row| row)
+    }
+
+    fn with_key<R>(self, row: Row<'s>, read: impl FnOnce(KeyValues<'_>) -> R) -> Result<R> {
+        row.with_key(|record| self.key_in(record).map(read))
     }
 }

@@ -10,6 +10,8 @@ use arrayvec::ArrayVec;
 use super::{Row, Table};
 use crate::identifiers::KeyHash;
 use crate::index::bits::ones;
+use crate::state::packed::PackedRow;
+use crate::state::row::PrefetchRow;
 
 /// The number of keys in a group. A processor has room for about as many outstanding loads.
 pub(super) const GROUP: usize = 32;

@@ -13,28 +13,29 @@
 mod apply;
 mod base;
 mod compaction;
-mod comparison;
+pub(crate) mod comparison;
 #[cfg(feature = "derive")]
 mod derived;
 #[cfg(feature = "derive")]
 mod derived_keys;
 #[cfg(feature = "derive")]
 mod derived_scans;
-mod dynamic;
+pub(crate) mod dynamic;
 mod encode;
 mod expansion;
-mod index;
+pub(crate) mod index;
+pub(crate) mod internals;
 mod key;
 mod many;
-mod naming;
+pub(crate) mod naming;
 mod narrow;
-mod natural_key;
+pub(crate) mod natural_key;
 mod number;
 mod old_rows;
 mod open;
 mod outline;
 mod overlay;
-mod packed;
+pub(crate) mod packed;
 mod partial;
 mod per_schema;
 mod plain_reads;
@@ -43,11 +44,10 @@ mod recheck;
 mod records;
 mod reference;
 mod replay;
-mod row;
-mod row_set;
+pub(crate) mod row;
+pub(crate) mod row_set;
 mod rows_fingerprint;
-#[doc(hidden)]
-pub mod scan;
+pub(crate) mod scan;
 mod section;
 mod served;
 mod step;
@@ -59,26 +59,22 @@ mod typed;
 mod typed_part;
 mod typed_reference;
 mod view;
-mod wanted;
+pub(crate) mod wanted;
 
-use std::ops::Range;
 use std::sync::{Arc, OnceLock, Weak};
 
-pub use apply::ApplyError;
-pub use base::BaseError;
+pub(crate) use apply::ApplyError;
 pub(crate) use compaction::Compaction;
-pub use compaction::{CompactionError, CompactionThresholds};
-#[doc(hidden)]
-pub use comparison::{ComparisonQueue, RowComparison, Stored};
+pub(crate) use compaction::CompactionError;
+pub use compaction::CompactionThresholds;
 #[cfg(feature = "derive")]
 pub use derived::FromRow;
 pub use dynamic::DynamicTable;
-pub use encode::EncodeError;
+pub(crate) use encode::EncodeError;
 pub(crate) use encode::{AddedRecords, BaseEncoder, TableEncoder, put_row, write_bases};
 pub(crate) use expansion::{ExpandError, Expansion};
+pub(crate) use index::DeclaredIndex;
 pub(crate) use index::{Declarations, Indexer};
-#[doc(hidden)]
-pub use index::{DeclaredIndex, EXCLUSIVE, Floor, Overlaps, fold_case};
 pub use index::{
     Index, IndexDefinition, IndexError, IndexField, IndexKey, IndexKind, IndexValue, IntervalDefinition,
     IntervalIndex, Point, SortedIndex, TypedIndex, TypedIntervalIndex,
@@ -86,25 +82,25 @@ pub use index::{
 pub use key::Key;
 pub(crate) use key::check_key;
 pub(crate) use naming::{MemberPath, NameListener};
-pub use narrow::NarrowError;
+pub(crate) use narrow::NarrowError;
 pub(crate) use natural_key::natural_key_bytes;
 pub use natural_key::{KeyValue, KeyValues, NaturalKey};
-pub use open::OpenError;
+pub(crate) use open::OpenError;
 pub(crate) use open::{ShardedSections, TypeSections};
 pub(crate) use packed::{PublishedRows, RowWatchers, UnpackError, unpack_all};
 pub use packed::{RowBuffer, TableReader};
 pub use partial::{ForeignKey, PartTable};
 pub(crate) use plain_reads::PlainReads;
 pub use reference::Reference;
-pub use row::{Row, RowError};
-#[doc(hidden)]
-pub use row_set::{RowId, RowSet};
+pub use row::Row;
+pub(crate) use row::RowError;
+pub(crate) use row_set::RowId;
 pub(crate) use section::Section;
-pub use served::ReopenError;
-pub use step::StepError;
+pub(crate) use step::StepError;
 pub(crate) use step::{Step, TypeStep};
+pub(crate) use table::ContentError;
 pub(crate) use table::Position;
-pub use table::{ContentError, Table};
+pub use table::Table;
 pub(crate) use typed::find_type;
 pub use typed::{TableMismatch, TypedTable};
 pub use typed_part::TypedPart;
@@ -240,13 +236,6 @@ impl State {
         self.version
     }
 
-    /// Returns the manifest that a loader has compared the state with. Unlike the number, it identifies the version.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn manifest(&self) -> Option<ManifestReference> {
-        self.manifest.filter(|manifest| manifest.version == self.version)
-    }
-
     #[must_use]
     pub(crate) fn with_manifest(self, manifest: ManifestReference) -> Self {
         Self { manifest: Some(manifest), ..self }
@@ -333,21 +322,6 @@ impl State {
         let tables = self.tables.iter().map(|table| table.memory_bytes());
         let intervals = self.interval_indexes.iter().map(IntervalIndex::memory_bytes);
         tables.chain(self.indexes.iter().map(Index::memory_bytes)).chain(intervals).sum()
-    }
-
-    /// Tells whether no file of the state was truncated or written, and no late check has failed. Costs a system call for each file.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_intact(&self) -> bool {
-        !self.has_wrong_rows() && self.segments().all(Segment::is_intact)
-    }
-
-    /// Returns the addresses of all mapped memory that the state reads.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn addresses(&self) -> Vec<Range<usize>> {
-        let words = self.segments().map(|segment| segment.words().as_ptr_range());
-        words.map(|words| words.start.addr()..words.end.addr()).collect()
     }
 
     /// Iterates over the segments of the tables and indexes. Some that are on the heap are left out.

@@ -23,27 +23,34 @@ pub(crate) trait NameListener: Send + Sync {
 }
 
 impl State {
-    /// Tells the consumer of this state that its program reads the fields of a type with these dotted names.
-    #[doc(hidden)]
-    pub fn name_fields(&self, type_name: &str, paths: Vec<String>) {
-        if let Some(listener) = self.name_listener() {
-            listener.name_paths(FieldsByType::of_type(type_name, paths));
-        }
-    }
-
-    /// Does the same for the members of a class. Each step of a path has all names that its member reads.
-    #[doc(hidden)]
-    pub fn name_members(&self, type_name: &str, paths: Vec<MemberPath>) {
-        if let Some(listener) = self.name_listener() {
-            listener.name_members(type_name, paths);
-        }
-    }
-
     pub(crate) fn set_name_listener(&self, listener: Weak<dyn NameListener>) {
         self.name_listener.get_or_init(|| listener);
     }
 
     pub(super) fn name_listener(&self) -> Option<Arc<dyn NameListener>> {
         self.name_listener.get()?.upgrade()
+    }
+}
+
+/// Methods of [`State`] that only Hollowcast's own crates use.
+pub trait StateNaming {
+    /// Tells the consumer of this state that its program reads the fields of a type with these dotted names.
+    fn name_fields(&self, type_name: &str, paths: Vec<String>);
+
+    /// Does the same for the members of a class. Each step of a path has all names that its member reads.
+    fn name_members(&self, type_name: &str, paths: Vec<MemberPath>);
+}
+
+impl StateNaming for State {
+    fn name_fields(&self, type_name: &str, paths: Vec<String>) {
+        if let Some(listener) = self.name_listener() {
+            listener.name_paths(FieldsByType::of_type(type_name, paths));
+        }
+    }
+
+    fn name_members(&self, type_name: &str, paths: Vec<MemberPath>) {
+        if let Some(listener) = self.name_listener() {
+            listener.name_members(type_name, paths);
+        }
     }
 }

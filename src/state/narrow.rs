@@ -16,7 +16,6 @@ use crate::index::bits::SharedBits;
 use crate::wire::gather;
 
 /// The reason why a section was not narrowed.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum NarrowError {
     #[error(transparent)]

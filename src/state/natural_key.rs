@@ -132,12 +132,21 @@ impl fmt::Display for KeyValues<'_> {
     }
 }
 
-impl Table {
+/// Methods of [`Table`] that only Hollowcast's own crates use.
+pub trait TableKeyBytes {
     /// Passes the bytes of a key to `read`, which are empty if no record can have it. Returns `None` if the
     /// values do not have the types of the key's fields.
-    #[doc(hidden)]
+    fn with_key_bytes<'k, R>(
+        &self,
+        schema: &Schema,
+        key: impl NaturalKey<'k>,
+        read: impl FnOnce(&[u8]) -> R,
+    ) -> Option<R>;
+}
+
+impl TableKeyBytes for Table {
     #[inline]
-    pub fn with_key_bytes<'k, R>(
+    fn with_key_bytes<'k, R>(
         &self,
         schema: &Schema,
         key: impl NaturalKey<'k>,

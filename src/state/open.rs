@@ -14,6 +14,7 @@ use crate::format::Tags;
 use crate::identifiers::{DatasetId, Fingerprint, KeySeed, TypeId, Version};
 use crate::index::bits::SharedBits;
 use crate::schema::{Schema, TypeFilter, TypeIndex};
+use crate::state::packed::PackedRow;
 use crate::wire::StructReader;
 
 /// The least number of slots for one task.
@@ -213,7 +214,6 @@ fn malformed(error: impl Display) -> String {
 }
 
 /// An error while opening a snapshot.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     #[error("the snapshot has records of type {name}, which is not in its schema")]

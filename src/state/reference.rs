@@ -10,6 +10,7 @@ use super::plain_reads::PlainRead;
 use super::typed::{table_index, whole_table_index};
 use super::{Row, State, TableMismatch};
 use crate::schema::{RecordType, Schema, TypeIndex};
+use crate::state::packed::PackedRow;
 use crate::wire::{HeldKey, ReferencePlan, WireError};
 use crate::workers;
 

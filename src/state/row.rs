@@ -48,18 +48,24 @@ impl<'s> Row<'s> {
         self.typed::<AnyRecord>().into_internal_struct_reader()
     }
 
-    /// Begins to load the row into the cache.
-    #[doc(hidden)]
-    #[inline(always)]
-    pub fn prefetch(&self) {
-        self.records.prefetch(self.row);
-    }
-
     /// Returns the record as the generated reader of `T`, which must be the type of the record.
     #[inline]
     #[must_use]
     pub fn typed<T: OwnedStruct>(&self) -> T::Reader<'s> {
         self.records.typed::<T>(self.row)
+    }
+}
+
+/// Methods of [`Row`] that only Hollowcast's own crates use.
+pub trait PrefetchRow {
+    /// Begins to load the row into the cache.
+    fn prefetch(&self);
+}
+
+impl PrefetchRow for Row<'_> {
+    #[inline(always)]
+    fn prefetch(&self) {
+        self.records.prefetch(self.row);
     }
 }
 
@@ -71,7 +77,6 @@ pub(super) fn batches<R>(mut records: impl Iterator<Item = R>, size: usize) -> i
 }
 
 /// An error while reading a record.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RowError {
     #[error(transparent)]

@@ -141,9 +141,8 @@ fn chosen(recorded: &ServedType, filter: &TypeFilter) -> Option<ServedType> {
 }
 
 /// An error while opening a recorded state.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
-pub enum ReopenError {
+pub(crate) enum ReopenError {
     #[error("the recorded schema cannot be read: {0}")]
     Schema(SchemaError),
     #[error("the recorded state was loaded without type {name}")]

@@ -103,7 +103,6 @@ impl State {
 }
 
 /// An error while applying a step.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum StepError {
     #[error("the changes to version {version} use another key seed; load a snapshot")]

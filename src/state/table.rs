@@ -19,6 +19,7 @@ use crate::index::bits::SharedBits;
 use crate::index::directory::OverlayPosition;
 use crate::part::Part;
 use crate::schema::{Schema, TypeIndex};
+use crate::state::packed::PackedRow;
 use crate::wire::{KeyError, KeyPlan, WireError, gather, record_hash};
 
 /// The records of one type in one version.
@@ -472,7 +473,6 @@ impl Lookup for ByHash {
 }
 
 /// A table that does not have the expected records.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum ContentError {
     #[error("expected {expected} records of type {name}, found {found}")]

@@ -12,6 +12,8 @@ use super::apply::{ApplyError, BATCH};
 use super::base::Slot;
 use super::{State, Step, Table, many};
 use crate::identifiers::{Fingerprint, KeyHash};
+use crate::state::packed::PackedRow;
+use crate::state::row::PrefetchRow;
 
 /// The number of rows that are read without waiting for the last step. This bounds their list to 16 MB.
 const MOST_UNREAD: usize = if cfg!(test) { 16 } else { 1 << 20 };

@@ -7,6 +7,8 @@ use object_store::{ObjectStoreExt, PutPayload};
 
 use super::{CreateOutcome, Dataset, Failure, ObjectKind, ObjectName, Store, StoreError};
 use crate::identifiers::{Attempt, Sequence, Version};
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 
 /// More than a store returns with one LIST request.
 const MANY: u64 = 1_050;

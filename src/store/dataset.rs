@@ -145,25 +145,31 @@ impl Dataset {
         &self.store
     }
 
-    /// Path in the store's client.
-    #[doc(hidden)]
+    /// Retries of failed requests.
     #[must_use]
-    pub fn root(&self) -> &Path {
+    pub(crate) fn retries(&self) -> &RetryOptions {
+        &self.retries
+    }
+}
+
+/// Methods of [`Dataset`] that only Hollowcast's own crates use.
+pub trait DatasetInternals {
+    /// Path in the store's client.
+    #[must_use]
+    fn root(&self) -> &Path;
+
+    /// Clock and randomness.
+    #[must_use]
+    fn environment(&self) -> &Environment;
+}
+
+impl DatasetInternals for Dataset {
+    fn root(&self) -> &Path {
         &self.root
     }
 
-    /// Clock and randomness.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn environment(&self) -> &Environment {
+    fn environment(&self) -> &Environment {
         &self.environment
-    }
-
-    /// Retries of failed requests.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn retries(&self) -> &RetryOptions {
-        &self.retries
     }
 }
 

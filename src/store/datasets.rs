@@ -29,10 +29,16 @@ impl Store {
         let found = stream::iter(datasets.collect::<Vec<_>>()).buffered(REQUESTS);
         Ok(found.try_filter_map(future::ok).try_collect().await?)
     }
+}
 
+/// Methods of [`Store`] that only Hollowcast's own crates use.
+pub trait StoreFolders {
     /// Lists the folders of this store as if each were a dataset, sorted by name.
-    #[doc(hidden)]
-    pub async fn folders(&self) -> Result<Vec<Dataset>, StoreError> {
+    async fn folders(&self) -> Result<Vec<Dataset>, StoreError>;
+}
+
+impl StoreFolders for Store {
+    async fn folders(&self) -> Result<Vec<Dataset>, StoreError> {
         // Retries belong to datasets, so the store is taken for one.
         let whole = Dataset::new(self.clone(), self.prefix.clone());
         let listed = whole.list_children(&self.prefix).await?;
@@ -62,6 +68,7 @@ mod tests {
     use super::*;
     use crate::identifiers::Sequence;
     use crate::store::ObjectName;
+    use crate::store::objects::DatasetObjects;
 
     async fn names(store: &Store) -> Vec<String> {
         store.datasets().await.expect("lists").iter().map(|dataset| dataset.name().to_owned()).collect()

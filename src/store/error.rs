@@ -197,10 +197,28 @@ impl StoreError {
         Self::Option { option: option.to_owned(), cloud: "a local folder", advice: "omit it" }
     }
 
-    /// The error for `object` after `tries` tries, the last of which failed with `source`.
-    #[doc(hidden)]
+    /// Whether the credentials or the user lack a right.
     #[must_use]
-    pub fn new(object: String, tries: u32, source: object_store::Error) -> Self {
+    pub fn is_denied(&self) -> bool {
+        matches!(self, Self::Refused { source, .. } if Failure::of(source.error()).is_denied())
+    }
+
+    /// Whether the object does not exist.
+    #[must_use]
+    pub fn is_not_found(&self) -> bool {
+        matches!(self, Self::NotFound { .. })
+    }
+}
+
+/// Methods of [`StoreError`] that only Hollowcast's own crates use.
+pub trait NewStoreError {
+    /// The error for `object` after `tries` tries, the last of which failed with `source`.
+    #[must_use]
+    fn new(object: String, tries: u32, source: object_store::Error) -> Self;
+}
+
+impl NewStoreError for StoreError {
+    fn new(object: String, tries: u32, source: object_store::Error) -> Self {
         let (failure, source) = (Failure::of(&source), Cause::from(source));
         match failure {
             Failure::Absent => Self::NotFound { object, source },
@@ -212,17 +230,5 @@ impl StoreError {
             Failure::Lost => Self::Lost { object, source },
             Failure::Exists | Failure::Transient => Self::Unavailable { object, tries, source },
         }
-    }
-
-    /// Whether the credentials or the user lack a right.
-    #[must_use]
-    pub fn is_denied(&self) -> bool {
-        matches!(self, Self::Refused { source, .. } if Failure::of(source.error()).is_denied())
-    }
-
-    /// Whether the object does not exist.
-    #[must_use]
-    pub fn is_not_found(&self) -> bool {
-        matches!(self, Self::NotFound { .. })
     }
 }

@@ -10,7 +10,7 @@ use super::login::LoginError;
 
 /// The kinds of errors of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Failure {
+pub(crate) enum Failure {
     /// The object does not exist.
     Absent,
     /// The bucket or container does not exist.
@@ -171,7 +171,7 @@ impl Failure {
     /// Classifies an error of the store. Most errors arrive as one generic variant; the answer of the server or an [`io::Error`] below it then
     /// decides.
     #[must_use]
-    pub fn of(error: &object_store::Error) -> Self {
+    pub(crate) fn of(error: &object_store::Error) -> Self {
         use object_store::Error as E;
         if let Some(login) = LoginError::of(error) {
             return login.failure;
@@ -260,7 +260,7 @@ impl Failure {
 
     /// Classifies an error of the system.
     #[must_use]
-    pub fn of_io(kind: io::ErrorKind) -> Self {
+    pub(crate) fn of_io(kind: io::ErrorKind) -> Self {
         use io::ErrorKind as K;
         match kind {
             K::PermissionDenied => Self::Refused(FOLDER_DENIED),
@@ -346,6 +346,7 @@ mod tests {
     use super::*;
     use crate::error::{Classify, ErrorKind};
     use crate::store::StoreError;
+    use crate::store::error::NewStoreError;
 
     fn generic(kind: io::ErrorKind) -> object_store::Error {
         object_store::Error::Generic { store: "test", source: Box::new(io::Error::from(kind)) }

@@ -15,7 +15,8 @@ use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore, PutMode, PutPayload};
 use tokio::sync::Notify;
 
-pub use faults::{Fault, Faults};
+pub(crate) use faults::Fault;
+pub use faults::Faults;
 
 use crate::environment::{Clock, Environment, PausableClock, Random, SeededRandom};
 use crate::store::{Dataset, Store};

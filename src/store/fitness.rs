@@ -20,6 +20,9 @@ use super::failure::Failure;
 use super::name::{ObjectKind, ObjectName};
 use super::{CreateOutcome, Dataset};
 use crate::identifiers::Attempt;
+use crate::store::dataset::DatasetInternals;
+use crate::store::error::NewStoreError;
+use crate::store::objects::DatasetObjects;
 
 const RACERS: usize = 64;
 /// The last round has the longest timeouts.
@@ -130,7 +133,7 @@ impl Dataset {
 }
 
 /// Makes sure that the store of a new or promoted `dataset` supports these writers.
-pub async fn ensure_supported(dataset: &Dataset, writers: Writers) -> Result<(), StoreError> {
+pub(crate) async fn ensure_supported(dataset: &Dataset, writers: Writers) -> Result<(), StoreError> {
     if writers == Writers::SingleWriter || dataset.needs_no_test() {
         return Ok(());
     }
@@ -226,6 +229,7 @@ mod tests {
     use crate::log::liveness::TakeoverPolicy;
     use crate::log::{Claim, Log};
     use crate::store::faulty::{Faults, FaultyStore, environment};
+    use crate::store::objects::DatasetObjects;
 
     fn dataset(faults: Faults) -> Dataset {
         crate::store::faulty::dataset(&Arc::new(FaultyStore::new(1, faults)), "movies", environment(1))

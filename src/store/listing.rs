@@ -13,6 +13,7 @@ use object_store::{ListResult, ObjectMeta};
 use super::failure::refusal;
 use super::local::list_after;
 use super::{Dataset, ListedObject, ObjectName, StoreError};
+use crate::store::objects::DatasetObjects;
 
 /// A client that can request a single page of a listing.
 #[derive(Clone)]
@@ -150,6 +151,7 @@ mod tests {
 
     use super::*;
     use crate::identifiers::Sequence;
+    use crate::store::objects::DatasetObjects;
     use crate::store::{CreateOutcome, Store};
 
     struct PagesOfTwo(Arc<InMemory>);

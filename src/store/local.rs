@@ -18,6 +18,7 @@ use object_store::local::LocalFileSystem;
 use object_store::path::Path as ObjectPath;
 
 use super::{Dataset, Outage, Store, StoreError, url};
+use crate::store::dataset::DatasetInternals;
 pub(super) use links::NoHardLinks;
 pub(super) use listing::list_after;
 use resolution::Resolved;
@@ -74,6 +75,7 @@ mod tests {
     use super::*;
     use crate::error::{Classify, ErrorKind};
     use crate::identifiers::Sequence;
+    use crate::store::objects::DatasetObjects;
     use crate::store::{CreateOutcome, ObjectKind, ObjectName};
 
     const ENTRY: ObjectName = ObjectName::LogEntry(Sequence(1));

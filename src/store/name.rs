@@ -23,7 +23,7 @@ pub enum ObjectKind {
     Refusals,
     /// Reports of consumers.
     Fleet,
-    /// Objects of the test in [`ensure_supported`](super::ensure_supported).
+    /// Objects of the test in `ensure_supported`.
     Probe,
     /// Sections that the tasks of a distributed build leave for their driver.
     Staging,
@@ -119,7 +119,7 @@ pub enum ObjectName {
     Report(u64),
     /// An empty object that is written to read the store's clock.
     FleetTime,
-    /// An object of the test in [`ensure_supported`](super::ensure_supported).
+    /// An object of the test in `ensure_supported`.
     Probe(Attempt),
     /// The sections that one run of a task has written for one blob.
     Staged {

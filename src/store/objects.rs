@@ -20,6 +20,7 @@ use super::failure::is_beyond_end;
 use super::local::NoHardLinks;
 use super::name::{ObjectKind, ObjectName};
 use super::throttle::Running;
+use crate::store::dataset::DatasetInternals;
 
 /// The result of a create.
 #[derive(Debug)]
@@ -41,38 +42,9 @@ pub struct ListedObject {
     pub modified: SystemTime,
 }
 
-/// Access to the objects of the dataset. Transient errors are retried.
-#[doc(hidden)]
 impl Dataset {
-    /// The path of an object in the store's client.
-    #[must_use]
-    pub fn path(&self, name: &ObjectName) -> Path {
-        self.folder(name.kind()).join(name.file())
-    }
-
-    /// The place of an object, for messages.
-    #[must_use]
-    pub fn place(&self, name: &ObjectName) -> String {
-        self.store().describe(&self.path(name))
-    }
-
     fn client(&self) -> &Arc<dyn ObjectStore> {
         self.store().client()
-    }
-
-    /// Writes an object and replaces an older one.
-    pub async fn put(&self, name: &ObjectName, payload: impl Into<PutPayload>) -> Result<(), StoreError> {
-        let (path, payload) = (self.path(name), payload.into());
-        self.retry(&path, || self.client().put(&path, payload.clone())).await?;
-        Ok(())
-    }
-
-    /// Creates an object if it does not exist. Sends one request and never repeats it: the caller has to resolve an unclear reply (rule R2).
-    pub async fn create(&self, name: &ObjectName, payload: impl Into<PutPayload>) -> CreateOutcome {
-        match self.send_create(&self.path(name), payload.into(), Attributes::new()).await {
-            Ok(()) => CreateOutcome::Created,
-            Err(error) => CreateOutcome::Unknown(error),
-        }
     }
 
     /// Sends one request that creates the object at `path` if it does not exist.
@@ -87,14 +59,6 @@ impl Dataset {
             Err(error) if self.store().is_local => Err(NoHardLinks::mark(error)),
             answer => answer.map(drop),
         }
-    }
-
-    /// Reads an object. One of more than `limit` bytes is refused before it is read.
-    pub async fn get(&self, name: &ObjectName, limit: u64) -> Result<Bytes, StoreError> {
-        if let Some(bytes) = self.read_ahead.object(name, limit).await {
-            return Ok(bytes);
-        }
-        self.get_at(&self.path(name), limit).await
     }
 
     pub(super) async fn get_at(&self, path: &Path, limit: u64) -> Result<Bytes, StoreError> {
@@ -119,14 +83,6 @@ impl Dataset {
         }
     }
 
-    /// Reads an object, or returns `None` if it does not exist.
-    pub async fn find(&self, name: &ObjectName, limit: u64) -> Result<Option<Bytes>, StoreError> {
-        match self.get(name, limit).await {
-            Err(error) if error.is_not_found() => Ok(None),
-            other => other.map(Some),
-        }
-    }
-
     /// Like [`Dataset::find`], but an object beyond the `limit` counts as missing. For objects whose readers ignore damaged ones, such as hints.
     pub(crate) async fn find_unless_too_large(
         &self,
@@ -137,20 +93,6 @@ impl Dataset {
             Err(StoreError::TooLarge { .. }) => Ok(None),
             found => found,
         }
-    }
-
-    /// Reads exactly the bytes of `range`. A shorter object is [`StoreError::Truncated`].
-    pub async fn get_range(&self, name: &ObjectName, range: Range<u64>) -> Result<Bytes, StoreError> {
-        let path = self.path(name);
-        if range.is_empty() {
-            return Ok(Bytes::new());
-        }
-        let bytes = self.retry(&path, || self.read_range(name, range.clone())).await?;
-        bytes.map_err(|found| StoreError::Truncated {
-            object: self.store().describe(&path),
-            expected: range.end,
-            found,
-        })
     }
 
     /// Reads the bytes of `range` piece by piece, as they arrive. Sends one request and never repeats it. A shorter object has fewer bytes.
@@ -210,20 +152,9 @@ impl Dataset {
         Ok((self.traffic.watch(answer?), running))
     }
 
-    /// Returns the length of an object in bytes.
-    pub async fn length(&self, name: &ObjectName) -> Result<u64, StoreError> {
-        let path = self.path(name);
-        Ok(self.retry(&path, || self.client().head(&path)).await?.size)
-    }
-
     /// Returns when the object at `path` was last written, by the store's clock.
     pub(crate) async fn written_at(&self, path: &Path) -> Result<SystemTime, StoreError> {
         Ok(self.retry(path, || self.client().head(path)).await?.last_modified.into())
-    }
-
-    /// Deletes an object. Succeeds if it does not exist.
-    pub async fn delete(&self, name: &ObjectName) -> Result<(), StoreError> {
-        self.delete_at(&self.path(name)).await
     }
 
     pub(crate) async fn delete_at(&self, path: &Path) -> Result<(), StoreError> {
@@ -231,40 +162,6 @@ impl Dataset {
             Err(error) if error.is_not_found() => Ok(()),
             other => other,
         }
-    }
-
-    /// Lists the objects of a kind, or those whose names sort after `after`, in no particular order. Costs one request for each 1,000 objects.
-    pub async fn list(
-        &self,
-        kind: ObjectKind,
-        after: Option<&ObjectName>,
-    ) -> Result<Vec<ListedObject>, StoreError> {
-        let found = |mut all: Vec<ListedObject>, one| {
-            all.push(one);
-            all
-        };
-        self.fold_list(kind, after, Vec::new, found).await
-    }
-
-    /// Folds the objects of [`Dataset::list`] in constant memory. A LIST that fails half-way may start again from `start`.
-    ///
-    /// # Panics
-    ///
-    /// If `after` is of another kind.
-    pub async fn fold_list<T>(
-        &self,
-        kind: ObjectKind,
-        after: Option<&ObjectName>,
-        start: impl Fn() -> T,
-        step: impl Fn(T, ListedObject) -> T,
-    ) -> Result<T, StoreError> {
-        assert!(after.is_none_or(|after| after.kind() == kind), "a LIST starts within its own kind");
-        let (folder, after) = (self.folder(kind), after.map(|name| self.path(name)));
-        let fold = |folded, object: ObjectMeta| match self.listed(kind, &object) {
-            Some(listed) => step(folded, listed),
-            None => folded,
-        };
-        self.fold_objects(&folder, after.as_ref(), start, fold).await
     }
 
     /// Describes an object of a listing, if it belongs to this dataset and is of this kind.
@@ -285,11 +182,151 @@ impl Dataset {
     }
 }
 
+/// Access to the objects of a [`Dataset`]. Transient errors are retried.
+pub trait DatasetObjects {
+    /// The path of an object in the store's client.
+    #[must_use]
+    fn path(&self, name: &ObjectName) -> Path;
+
+    /// The place of an object, for messages.
+    #[must_use]
+    fn place(&self, name: &ObjectName) -> String;
+
+    /// Writes an object and replaces an older one.
+    async fn put(&self, name: &ObjectName, payload: impl Into<PutPayload>) -> Result<(), StoreError>;
+
+    /// Creates an object if it does not exist. Sends one request and never repeats it: the caller has to resolve an unclear reply (rule R2).
+    async fn create(&self, name: &ObjectName, payload: impl Into<PutPayload>) -> CreateOutcome;
+
+    /// Reads an object. One of more than `limit` bytes is refused before it is read.
+    async fn get(&self, name: &ObjectName, limit: u64) -> Result<Bytes, StoreError>;
+
+    /// Reads an object, or returns `None` if it does not exist.
+    async fn find(&self, name: &ObjectName, limit: u64) -> Result<Option<Bytes>, StoreError>;
+
+    /// Reads exactly the bytes of `range`. A shorter object is [`StoreError::Truncated`].
+    async fn get_range(&self, name: &ObjectName, range: Range<u64>) -> Result<Bytes, StoreError>;
+
+    /// Returns the length of an object in bytes.
+    async fn length(&self, name: &ObjectName) -> Result<u64, StoreError>;
+
+    /// Deletes an object. Succeeds if it does not exist.
+    async fn delete(&self, name: &ObjectName) -> Result<(), StoreError>;
+
+    /// Lists the objects of a kind, or those whose names sort after `after`, in no particular order. Costs one request for each 1,000 objects.
+    async fn list(
+        &self,
+        kind: ObjectKind,
+        after: Option<&ObjectName>,
+    ) -> Result<Vec<ListedObject>, StoreError>;
+
+    /// Folds the objects of [`Dataset::list`] in constant memory. A LIST that fails half-way may start again from `start`.
+    ///
+    /// # Panics
+    ///
+    /// If `after` is of another kind.
+    async fn fold_list<T>(
+        &self,
+        kind: ObjectKind,
+        after: Option<&ObjectName>,
+        start: impl Fn() -> T,
+        step: impl Fn(T, ListedObject) -> T,
+    ) -> Result<T, StoreError>;
+}
+
+impl DatasetObjects for Dataset {
+    fn path(&self, name: &ObjectName) -> Path {
+        self.folder(name.kind()).join(name.file())
+    }
+
+    fn place(&self, name: &ObjectName) -> String {
+        self.store().describe(&self.path(name))
+    }
+
+    async fn put(&self, name: &ObjectName, payload: impl Into<PutPayload>) -> Result<(), StoreError> {
+        let (path, payload) = (self.path(name), payload.into());
+        self.retry(&path, || self.client().put(&path, payload.clone())).await?;
+        Ok(())
+    }
+
+    async fn create(&self, name: &ObjectName, payload: impl Into<PutPayload>) -> CreateOutcome {
+        match self.send_create(&self.path(name), payload.into(), Attributes::new()).await {
+            Ok(()) => CreateOutcome::Created,
+            Err(error) => CreateOutcome::Unknown(error),
+        }
+    }
+
+    async fn get(&self, name: &ObjectName, limit: u64) -> Result<Bytes, StoreError> {
+        if let Some(bytes) = self.read_ahead.object(name, limit).await {
+            return Ok(bytes);
+        }
+        self.get_at(&self.path(name), limit).await
+    }
+
+    async fn find(&self, name: &ObjectName, limit: u64) -> Result<Option<Bytes>, StoreError> {
+        match self.get(name, limit).await {
+            Err(error) if error.is_not_found() => Ok(None),
+            other => other.map(Some),
+        }
+    }
+
+    async fn get_range(&self, name: &ObjectName, range: Range<u64>) -> Result<Bytes, StoreError> {
+        let path = self.path(name);
+        if range.is_empty() {
+            return Ok(Bytes::new());
+        }
+        let bytes = self.retry(&path, || self.read_range(name, range.clone())).await?;
+        bytes.map_err(|found| StoreError::Truncated {
+            object: self.store().describe(&path),
+            expected: range.end,
+            found,
+        })
+    }
+
+    async fn length(&self, name: &ObjectName) -> Result<u64, StoreError> {
+        let path = self.path(name);
+        Ok(self.retry(&path, || self.client().head(&path)).await?.size)
+    }
+
+    async fn delete(&self, name: &ObjectName) -> Result<(), StoreError> {
+        self.delete_at(&self.path(name)).await
+    }
+
+    async fn list(
+        &self,
+        kind: ObjectKind,
+        after: Option<&ObjectName>,
+    ) -> Result<Vec<ListedObject>, StoreError> {
+        let found = |mut all: Vec<ListedObject>, one| {
+            all.push(one);
+            all
+        };
+        self.fold_list(kind, after, Vec::new, found).await
+    }
+
+    async fn fold_list<T>(
+        &self,
+        kind: ObjectKind,
+        after: Option<&ObjectName>,
+        start: impl Fn() -> T,
+        step: impl Fn(T, ListedObject) -> T,
+    ) -> Result<T, StoreError> {
+        assert!(after.is_none_or(|after| after.kind() == kind), "a LIST starts within its own kind");
+        let (folder, after) = (self.folder(kind), after.map(|name| self.path(name)));
+        let fold = |folded, object: ObjectMeta| match self.listed(kind, &object) {
+            Some(listed) => step(folded, listed),
+            None => folded,
+        };
+        self.fold_objects(&folder, after.as_ref(), start, fold).await
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::error::{Classify, ErrorKind};
     use crate::identifiers::{Attempt, Sequence, Version};
+    use crate::store::dataset::DatasetInternals;
     use crate::store::faulty::{Faults, FaultyStore, environment};
 
     const NAME: ObjectName = ObjectName::Snapshot { version: Version(3), attempt: Attempt(7) };

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::Dataset;
 use super::answer::Cause;
+use crate::store::dataset::DatasetInternals;
 
 /// A request that has not succeeded for this time is worth a message.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -93,6 +94,7 @@ mod tests {
     use super::*;
     use crate::store::ObjectName;
     use crate::store::faulty::{Faults, FaultyStore, dataset, environment};
+    use crate::store::objects::DatasetObjects;
 
     /// The request that failed has given up by then.
     #[tokio::test(start_paused = true)]

@@ -92,6 +92,7 @@ mod tests {
     use super::*;
     use crate::identifiers::{Attempt, Version};
     use crate::store::faulty::{Faults, FaultyStore, environment};
+    use crate::store::objects::DatasetObjects;
 
     const NAME: ObjectName = ObjectName::Manifest { version: Version(3), attempt: Attempt(7) };
 

@@ -10,6 +10,8 @@ use super::Dataset;
 use super::error::StoreError;
 use super::failure::Failure;
 use crate::environment::{Backoff, Environment, Random, SeededRandom};
+use crate::store::dataset::DatasetInternals;
+use crate::store::error::NewStoreError;
 
 /// Retries of transient errors of a store (keeps semantics 20).
 #[derive(Clone, Debug)]
@@ -109,6 +111,8 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
+    use crate::store::dataset::DatasetInternals;
+    use crate::store::objects::DatasetObjects;
     use crate::store::{ObjectName, Store};
 
     #[tokio::test]

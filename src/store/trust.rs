@@ -40,22 +40,6 @@ impl Dataset {
         Ok(self.keys.for_writer(self.name())?.is_some())
     }
 
-    /// Fails if the keys keep a writer from continuing the log, as this process has last read it. Needs no network.
-    #[doc(hidden)]
-    pub fn ensure_keys_suffice(&self) -> Result<()> {
-        match !self.signs()? && self.keys.is_log_signed.load(Ordering::Relaxed) {
-            true => Err(TrustError::Signed.into()),
-            false => Ok(()),
-        }
-    }
-
-    /// Tells whether the log, as this process has last read it, has signatures that are not checked. Needs no network.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn ignores_signatures(&self) -> bool {
-        self.keys.is_log_signed.load(Ordering::Relaxed) && self.digests().is_none()
-    }
-
     /// Warns once if the dataset [ignores signatures](Self::ignores_signatures).
     pub(crate) fn warn_of_ignored_signatures(&self) {
         if self.ignores_signatures() && !self.keys.has_warned.swap(true, Ordering::Relaxed) {
@@ -70,13 +54,6 @@ impl Dataset {
         self.keys.is_log_signed.store(is_signed, Ordering::Relaxed);
     }
 
-    /// Returns the paths of the trust file and of the signing key.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn signing_files(&self) -> [Option<PathBuf>; 2] {
-        [self.keys.trust_path(), self.keys.signing_path()].map(|path| path.map(Path::to_owned))
-    }
-
     pub(crate) fn with_keys(mut self, keys: Keys) -> Self {
         self.keys = Arc::new(keys);
         self
@@ -85,5 +62,36 @@ impl Dataset {
     /// The digests that objects must have; `None` if signatures are not checked.
     pub(crate) fn digests(&self) -> Option<&KnownDigests> {
         self.keys.are_checked(self.name()).then_some(&self.keys.digests)
+    }
+}
+
+/// Methods of [`Dataset`] that only Hollowcast's own crates use.
+pub trait DatasetTrust {
+    /// Fails if the keys keep a writer from continuing the log, as this process has last read it. Needs no network.
+    fn ensure_keys_suffice(&self) -> Result<()>;
+
+    /// Tells whether the log, as this process has last read it, has signatures that are not checked. Needs no network.
+    #[must_use]
+    fn ignores_signatures(&self) -> bool;
+
+    /// Returns the paths of the trust file and of the signing key.
+    #[must_use]
+    fn signing_files(&self) -> [Option<PathBuf>; 2];
+}
+
+impl DatasetTrust for Dataset {
+    fn ensure_keys_suffice(&self) -> Result<()> {
+        match !self.signs()? && self.keys.is_log_signed.load(Ordering::Relaxed) {
+            true => Err(TrustError::Signed.into()),
+            false => Ok(()),
+        }
+    }
+
+    fn ignores_signatures(&self) -> bool {
+        self.keys.is_log_signed.load(Ordering::Relaxed) && self.digests().is_none()
+    }
+
+    fn signing_files(&self) -> [Option<PathBuf>; 2] {
+        [self.keys.trust_path(), self.keys.signing_path()].map(|path| path.map(Path::to_owned))
     }
 }

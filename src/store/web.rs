@@ -23,6 +23,7 @@ use object_store::{
 use super::failure::refusal;
 use super::{Dataset, Store, StoreError, join};
 use crate::error::{Error, ErrorKind};
+use crate::store::error::NewStoreError;
 
 /// More than any tail object has. A longer answer is a page of the server.
 const TAIL_BYTES: u64 = 1 << 20;
@@ -40,24 +41,31 @@ pub trait WebServer: fmt::Debug + Send + Sync + 'static {
 }
 
 impl Store {
-    /// The read-only store that `server` serves at `url`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn web(url: impl Into<String>, server: Arc<dyn WebServer>) -> Self {
-        Self { is_web: true, ..Self::new(url, Arc::new(ReadOnly(server))) }
-    }
-
-    /// Tells whether the store is read over HTTP, so that it can be neither listed nor written.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_web(&self) -> bool {
-        self.is_web
-    }
-
     /// The store below `prefix` on the server at `origin`.
     pub(super) fn on_web(origin: &str, prefix: Path, options: &[(&str, &str)]) -> Result<Self, StoreError> {
         let store = Self::web(join(origin, &prefix), connect(origin, options)?);
         Ok(Self { prefix, throttle: super::Throttle::of(origin), ..store })
+    }
+}
+
+/// Methods of [`Store`] that only Hollowcast's own crates use.
+pub trait WebStore {
+    /// The read-only store that `server` serves at `url`.
+    #[must_use]
+    fn web(url: impl Into<String>, server: Arc<dyn WebServer>) -> Self;
+
+    /// Tells whether the store is read over HTTP, so that it can be neither listed nor written.
+    #[must_use]
+    fn is_web(&self) -> bool;
+}
+
+impl WebStore for Store {
+    fn web(url: impl Into<String>, server: Arc<dyn WebServer>) -> Self {
+        Self { is_web: true, ..Self::new(url, Arc::new(ReadOnly(server))) }
+    }
+
+    fn is_web(&self) -> bool {
+        self.is_web
     }
 }
 
@@ -72,19 +80,6 @@ fn connect(origin: &str, _: &[(&str, &str)]) -> Result<Arc<dyn WebServer>, Store
 }
 
 impl Dataset {
-    /// Tells whether the dataset is read over HTTP.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_web(&self) -> bool {
-        self.store().is_web
-    }
-
-    /// Refuses a writer before it reads anything, also one that would find nothing to change.
-    #[doc(hidden)]
-    pub fn ensure_not_web(&self) -> Result<(), StoreError> {
-        if self.is_web() { Err(StoreError::new(self.to_string(), 1, refusal(NO_WRITE))) } else { Ok(()) }
-    }
-
     /// Reads the stored bytes of the tail object of a mirror.
     pub(crate) async fn find_mirror_tail(&self) -> Result<Option<Bytes>, StoreError> {
         self.find_at(&self.path_of("mirror/tail"), TAIL_BYTES).await
@@ -98,6 +93,26 @@ impl Dataset {
             ErrorKind::NotFound,
             format!("the server has no mirror at {self}, or denies access: {advice}"),
         )
+    }
+}
+
+/// Methods of [`Dataset`] that only Hollowcast's own crates use.
+pub trait WebDataset {
+    /// Tells whether the dataset is read over HTTP.
+    #[must_use]
+    fn is_web(&self) -> bool;
+
+    /// Refuses a writer before it reads anything, also one that would find nothing to change.
+    fn ensure_not_web(&self) -> Result<(), StoreError>;
+}
+
+impl WebDataset for Dataset {
+    fn is_web(&self) -> bool {
+        self.store().is_web
+    }
+
+    fn ensure_not_web(&self) -> Result<(), StoreError> {
+        if self.is_web() { Err(StoreError::new(self.to_string(), 1, refusal(NO_WRITE))) } else { Ok(()) }
     }
 }
 

@@ -7,7 +7,7 @@
 //!
 //! Work on a version belongs to the second kind. Otherwise, one version could fail the health checks of a whole fleet.
 
-pub mod log_fields;
+pub(crate) mod log_fields;
 mod panic;
 mod restarts;
 
@@ -17,8 +17,9 @@ use futures::future::BoxFuture;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::error::{Classify, ErrorKind};
+pub(crate) use panic::Panic;
 pub(crate) use panic::panic_text;
-pub use panic::{Panic, catch, catch_blocking, panics};
+pub use panic::{catch, catch_blocking, panics};
 use restarts::Restarts;
 pub use restarts::failures;
 

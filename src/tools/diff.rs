@@ -6,6 +6,7 @@ use super::json::FieldComparison;
 use crate::error::Result;
 use crate::format::sections::changes::ChangeCounts;
 use crate::schema::{Compatibility, StructIndex};
+use crate::state::packed::PackedRow;
 use crate::state::{Row, State, Table};
 use crate::wire::{gather, row_equals};
 

@@ -13,6 +13,7 @@ use crate::identifiers::{ContentHash, Version};
 use crate::loader::{Chain, KeyChange, LoadError, VersionLoader};
 use crate::progress::{Progress, Stage, Unit};
 use crate::schema::{Schema, StructIndex, TypeFilter};
+use crate::state::packed::PackedRow;
 use crate::state::{Key, State, TableMismatch, check_key};
 use crate::store::{Dataset, REQUESTS};
 use crate::wire::{KeyPlan, StructReader, gather};
@@ -88,37 +89,6 @@ impl History {
         Self::open_beside(dataset, options, None).await
     }
 
-    /// As [`History::open_with`], but loads nothing if `held` is the newest version.
-    #[doc(hidden)]
-    pub async fn open_beside(
-        dataset: &Dataset,
-        options: HistoryOptions,
-        held: Option<Arc<State>>,
-    ) -> Result<Self> {
-        let HistoryOptions { memory, types, progress } = options;
-        // A new seed moves keys to other parts.
-        if let Some((name, part)) = types.partial_types().next().zip(types.part()) {
-            return Err(TableMismatch::Partial { type_name: name.to_owned(), part }.into());
-        }
-        let loader = VersionLoader::open(dataset, &memory)?
-            .keeping_packed_rows()
-            .with_types(types)
-            .with_progress(progress);
-        let opened = Chain::despite_retention(dataset, |chain| {
-            let (loader, held) = (&loader, held.clone());
-            async move {
-                let newest = match held {
-                    Some(held) if is_newest(&held, loader, &chain).await? => held,
-                    _ => loader.load(&chain, None, None).await?.state,
-                };
-                let links = chain.links().await?;
-                Ok((chain, links, newest))
-            }
-        });
-        let (chain, links, newest) = opened.await?;
-        Ok(Self { loader, chain, links, newest })
-    }
-
     /// Returns the newest version.
     #[must_use]
     pub fn newest(&self) -> &State {
@@ -176,6 +146,47 @@ impl History {
             return Ok(None);
         }
         result.map(Some)
+    }
+}
+
+/// Methods of [`History`] that only Hollowcast's own crates use.
+pub trait OpenHistoryBeside: Sized {
+    /// As [`History::open_with`], but loads nothing if `held` is the newest version.
+    async fn open_beside(
+        dataset: &Dataset,
+        options: HistoryOptions,
+        held: Option<Arc<State>>,
+    ) -> Result<Self>;
+}
+
+impl OpenHistoryBeside for History {
+    async fn open_beside(
+        dataset: &Dataset,
+        options: HistoryOptions,
+        held: Option<Arc<State>>,
+    ) -> Result<Self> {
+        let HistoryOptions { memory, types, progress } = options;
+        // A new seed moves keys to other parts.
+        if let Some((name, part)) = types.partial_types().next().zip(types.part()) {
+            return Err(TableMismatch::Partial { type_name: name.to_owned(), part }.into());
+        }
+        let loader = VersionLoader::open(dataset, &memory)?
+            .keeping_packed_rows()
+            .with_types(types)
+            .with_progress(progress);
+        let opened = Chain::despite_retention(dataset, |chain| {
+            let (loader, held) = (&loader, held.clone());
+            async move {
+                let newest = match held {
+                    Some(held) if is_newest(&held, loader, &chain).await? => held,
+                    _ => loader.load(&chain, None, None).await?.state,
+                };
+                let links = chain.links().await?;
+                Ok((chain, links, newest))
+            }
+        });
+        let (chain, links, newest) = opened.await?;
+        Ok(Self { loader, chain, links, newest })
     }
 }
 
@@ -255,13 +266,6 @@ impl<'h> Changes<'h> {
         Ok(None)
     }
 
-    /// Returns the newest version that was not searched, if the history has ended because it is not loadable.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn gap(&self) -> Option<Version> {
-        self.gap
-    }
-
     async fn entry(&mut self, link: &ManifestLink, change: RecordChange) -> Result<Option<HistoryEntry>> {
         let manifest = match self.manifest.take() {
             Some(manifest) => Some(manifest),
@@ -304,6 +308,19 @@ impl<'h> Changes<'h> {
             false => self.record.message.clone(),
         };
         Ok(VersionRecord { schema, key: Some(key.clone()), message })
+    }
+}
+
+/// Methods of [`Changes`] that only Hollowcast's own crates use.
+pub trait ChangesGap {
+    /// Returns the newest version that was not searched, if the history has ended because it is not loadable.
+    #[must_use]
+    fn gap(&self) -> Option<Version>;
+}
+
+impl ChangesGap for Changes<'_> {
+    fn gap(&self) -> Option<Version> {
+        self.gap
     }
 }
 

@@ -49,10 +49,9 @@
 //! # }
 //! ```
 
-#[doc(hidden)]
-pub mod conversion;
+pub(crate) mod conversion;
 mod diff;
-mod history;
+pub(crate) mod history;
 pub mod json;
 mod stats;
 mod verify;

@@ -3,6 +3,7 @@
 use super::{FieldsByType, StoredField, fields_of, filled_fields};
 use crate::identifiers::Version;
 use crate::schema::Schema;
+use crate::state::packed::PackedRow;
 use crate::state::{RowBuffer, State};
 use crate::wire::DynamicStruct;
 use crate::wire::field_values::{self, has_value};

@@ -1,5 +1,6 @@
 use super::*;
 use crate::format::{MAX_TAGS, MAX_TEXT_LENGTH, Tags};
+use crate::schema::declaration::MemberInternals;
 use crate::schema::{MemberDeclaration, Schema, SchemaDeclaration, Type};
 
 fn list(json: &str) -> FieldsByType {

@@ -33,7 +33,6 @@ impl StructReader<'_> {
     }
 
     /// Returns the record, or fails if it stands for a packed row that cannot be unpacked.
-    #[doc(hidden)]
     #[inline(always)]
     pub fn undamaged(self) -> Result<Self, WireError> {
         if self.is_damaged() { Err(WireError::DamagedRow) } else { Ok(self) }

@@ -50,7 +50,7 @@ fn append(row: StructReader<'_>, base: usize, out: &mut Vec<u64>) -> Result<(), 
 ///
 /// Subtrees can lie anywhere in the segment. The processor loads those of several rows at the same time if these reads precede the actual work.
 #[must_use]
-pub fn touch(row: StructReader<'_>) -> u64 {
+pub(crate) fn touch(row: StructReader<'_>) -> u64 {
     const CACHE_LINE_WORDS: i64 = 8;
     let pointers = row.pointer_section().iter().enumerate().filter(|(_, pointer)| **pointer != 0);
     let starts =

@@ -13,7 +13,7 @@ pub const MAX_NESTING: u32 = 60;
 ///
 /// Four times [`MAX_RECORD_BYTES`]: the canonical form omits zeros and inactive union members. Words are counted for each pointer that leads to them,
 /// which bounds messages whose pointers share targets.
-pub const MAX_VISITED_WORDS: u64 = 4 * MAX_RECORD_BYTES / 8;
+pub(crate) const MAX_VISITED_WORDS: u64 = 4 * MAX_RECORD_BYTES / 8;
 
 /// Largest canonical message of a record, in words.
 pub(crate) const MAX_RECORD_WORDS: u64 = MAX_RECORD_BYTES / 8;

@@ -2,18 +2,18 @@
 
 use hollowcast::Version;
 use hollowcast::announce::Announcement;
-use hollowcast::format::sections::patches::{MAX_EXPANDED_BYTES, MAX_PATCHES};
-use hollowcast::format::{
+use hollowcast::identifiers::{Attempt, ContentHash, Epoch, Fingerprint, KeySeed, Sequence, TypeId};
+use hollowcast::internal::format::sections::patches::{MAX_EXPANDED_BYTES, MAX_PATCHES};
+use hollowcast::internal::format::{
     BLOB_FORMAT_VERSION, BlobKind, MANIFEST_FORMAT_VERSION, MAX_HEADER_LENGTH, MAX_LINKS,
     MAX_MANIFEST_LENGTH, MAX_PARTS, MAX_SECTION_LENGTH, MAX_SECTIONS, MAX_TYPES, PREAMBLE_LENGTH, Preamble,
     SECTION_ALIGNMENT,
 };
-use hollowcast::identifiers::{Attempt, ContentHash, Epoch, Fingerprint, KeySeed, Sequence, TypeId};
-use hollowcast::index::perfect_hash::PerfectHashRef;
+use hollowcast::internal::index::perfect_hash::PerfectHashRef;
+use hollowcast::internal::store::ObjectName;
+use hollowcast::internal::wire::{KeyPlan, record_hash};
 use hollowcast::operator::LogEntry;
-use hollowcast::store::ObjectName;
 use hollowcast::tools::Refusal;
-use hollowcast::wire::{KeyPlan, record_hash};
 
 use crate::support::documents::rows;
 

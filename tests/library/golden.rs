@@ -10,13 +10,13 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use hollowcast::Version;
-use hollowcast::format::sections::changes::ChangeCounts;
-use hollowcast::format::{
+use hollowcast::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Fingerprint, KeySeed, TypeId};
+use hollowcast::internal::format::sections::changes::ChangeCounts;
+use hollowcast::internal::format::{
     BlobDescription, BlobHeader, BlobKind, BlobReference, BlobWriter, BlobWriterOptions, FinishedBlob,
     FormatError, LinkedBlob, Manifest, ManifestLink, ManifestReference, SectionDecoder, SectionId,
     SectionKind, TypeSummary, TypeTransition,
 };
-use hollowcast::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Fingerprint, KeySeed, TypeId};
 use hollowcast::producer::Compression;
 
 fn read(file: &str) -> Vec<u8> {
@@ -140,8 +140,8 @@ fn first_manifest() -> Manifest {
         writer: String::new(),
         message: String::new(),
         restores: None,
-        patching: hollowcast::format::Patching::default(),
-        parts: hollowcast::format::PartSums::default(),
+        patching: hollowcast::internal::format::Patching::default(),
+        parts: hollowcast::internal::format::PartSums::default(),
     }
 }
 

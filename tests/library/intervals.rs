@@ -8,10 +8,12 @@ use std::sync::Arc;
 
 use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder};
 use hollowcast::environment::{Random, SeededRandom};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::state::fold_case;
 use hollowcast::producer::ChangeWriter;
 use hollowcast::schema::Type::{Float64, Int16, Int64, List, Text, UInt32};
 use hollowcast::schema::{MemberDeclaration, StructIndex};
-use hollowcast::state::{IndexDefinition, IndexValue, IntervalDefinition, Point, Row, fold_case};
+use hollowcast::state::{IndexDefinition, IndexValue, IntervalDefinition, Point, Row};
 use hollowcast::{Producer, Schema, State, Version};
 use serde_json::{Value, json};
 

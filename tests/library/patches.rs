@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use capnp::message::{Reader, ReaderOptions, SegmentArray};
 use hollowcast::environment::{Random, SeededRandom};
-use hollowcast::format::sections::changes::Changes;
-use hollowcast::format::sections::message::SectionError;
-use hollowcast::format::sections::patches::{MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, Patches, write_patches};
-use hollowcast::format::sections::rows::RowWidth;
 use hollowcast::identifiers::{KeyHash, KeySeed};
-use hollowcast::wire::{
+use hollowcast::internal::format::sections::changes::Changes;
+use hollowcast::internal::format::sections::message::SectionError;
+use hollowcast::internal::format::sections::patches::{
+    MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, Patches, write_patches,
+};
+use hollowcast::internal::format::sections::rows::RowWidth;
+use hollowcast::internal::wire::{
     ElementSize, KeyPlan, MAX_NESTING, PointerPosition, RecordBuilder, StructPosition, StructReader, gather,
 };
 use proptest::prelude::*;

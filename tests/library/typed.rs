@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use hollowcast::consumer::{Memory, StateChange};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::CycleOptions;
 use hollowcast::schema::{DeclaredType, MemberDeclaration, SchemaDeclaration};
 use hollowcast::state::{IndexDefinition, IntervalDefinition, TypedTable};
@@ -346,7 +347,9 @@ async fn a_reader_leaves_out_the_same_fields_of_packed_changed_and_plain_rows() 
 #[tokio::test]
 async fn generated_code_that_reads_plain_rows_beside_packed_ones_is_warned_of_once() {
     static WARNINGS: std::sync::Mutex<Vec<String>> = std::sync::Mutex::new(Vec::new());
-    hollowcast::warnings::collect(|| WARNINGS.lock().unwrap().extend(hollowcast::warnings::take()));
+    hollowcast::internal::warnings::collect(|| {
+        WARNINGS.lock().unwrap().extend(hollowcast::internal::warnings::take());
+    });
     let is_ours = |it: &&String| it.starts_with("lent:") && it.contains("`TypedTable::reader`");
     let warnings = || WARNINGS.lock().unwrap().iter().filter(is_ours).count();
     let (dataset, host) = (Store::memory().dataset("lent").unwrap(), folder_on_disk());

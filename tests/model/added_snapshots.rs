@@ -1,6 +1,6 @@
 //! Snapshots that are added after their version was published, by a builder or in the background of a producer.
 
-use hollowcast::loader::VersionLoader;
+use hollowcast::internal::loader::VersionLoader;
 use hollowcast::operator::LogEntry;
 use hollowcast::producer::{Compression, SnapshotBuilder, SnapshotOutcome};
 use hollowcast::{ErrorKind, Version};

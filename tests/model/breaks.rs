@@ -2,7 +2,8 @@
 
 use hollowcast::ErrorKind;
 use hollowcast::consumer::Memory;
-use hollowcast::store::{ObjectKind, ObjectName};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::{ObjectKind, ObjectName};
 
 use super::chain::Chain;
 use super::content::{Content, KnownVersion};

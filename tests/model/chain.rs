@@ -6,9 +6,9 @@ use std::time::SystemTime;
 
 use hollowcast::consumer::Memory;
 use hollowcast::environment::{Clock, Environment, PausableClock, SeededRandom};
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::operator::LogEntry;
 use hollowcast::producer::Deltas;
-use hollowcast::unfilled::FieldsByType;
 use hollowcast::{Consumer, Dataset, Producer, Store};
 
 use super::choices::Choices;

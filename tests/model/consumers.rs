@@ -7,6 +7,7 @@ use std::time::Duration;
 use hollowcast::consumer::{
     Compacted, CompactionThresholds, ConsumerBuilder, Memory, Refresh, RefreshListener, RefreshRoute, Wait,
 };
+use hollowcast::internal::prelude::*;
 use hollowcast::{Consumer, Dataset, ErrorKind, State, Store};
 use object_store::memory::InMemory;
 

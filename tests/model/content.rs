@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use hollowcast::format::{ManifestReference, Tags};
 use hollowcast::identifiers::Fingerprint;
+use hollowcast::internal::format::{ManifestReference, Tags};
 
 use super::choices::Choices;
 use super::editions::SchemaForm;

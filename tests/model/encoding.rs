@@ -2,8 +2,8 @@
 
 use hollowcast::Schema;
 use hollowcast::dynamic::{PointerPosition, RecordBuilder, StructPosition};
+use hollowcast::internal::wire::{CopyPlans, element_size};
 use hollowcast::schema::{FieldKind, StructIndex, Type, TypeIndex};
-use hollowcast::wire::{CopyPlans, element_size};
 
 use super::value::Value;
 

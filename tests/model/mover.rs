@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hollowcast::consumer::Memory;
-use hollowcast::loader::{Loaded, VersionLoader};
+use hollowcast::internal::loader::{Loaded, VersionLoader};
 use hollowcast::operator::LogEntry;
 use hollowcast::{Dataset, State};
 

@@ -1,7 +1,8 @@
 //! The expected outcome of a cycle, and its comparison with the actual one.
 
-use hollowcast::format::Tags;
 use hollowcast::identifiers::Fingerprint;
+use hollowcast::internal::format::Tags;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, CycleOutcome};
 use hollowcast::state::Table;
 use hollowcast::{Error, ErrorKind};

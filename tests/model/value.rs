@@ -1,7 +1,7 @@
 //! Plain values, to compare with those in a state.
 
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
-use hollowcast::wire::WireError;
+use hollowcast::internal::wire::WireError;
 
 /// A value of any type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

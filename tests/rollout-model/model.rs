@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use hollowcast::Version;
 use hollowcast::identifiers::{Attempt, ContentHash, DatasetId, Nonce, Sequence};
-use hollowcast::log::{
+use hollowcast::internal::log::{
     Claim, Commit, Decide, Decision, LogEntry, ManifestReference, Operation, Pin, Place, RolloutState,
     SetPolicy, Staging, StartRollout, Unpin,
 };

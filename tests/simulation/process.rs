@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use hollowcast::Dataset;
 use hollowcast::environment::{Clock, Environment, PausableClock, SeededRandom};
-use hollowcast::store::faulty::{self, Event, Faults, FaultyStore};
+use hollowcast::internal::store::faulty::{self, Event, Faults, FaultyStore};
 use tokio::sync::Notify;
 
 use crate::judge::Judge;

@@ -28,7 +28,7 @@ pub(crate) struct Run {
 impl Run {
     /// Runs `seed` on a thread of its own.
     pub(crate) fn of(seed: u64) -> Self {
-        hollowcast::on_one_thread(|| {
+        hollowcast::internal::workers::on_one_thread(|| {
             let runtime =
                 tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
             LocalSet::new().block_on(&runtime.expect("a runtime"), Self::play(seed))

@@ -5,7 +5,7 @@ use std::mem::{Discriminant, discriminant};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::KafkaError::PartitionEOF;
 use rdkafka::{Message, Offset};

@@ -1,7 +1,7 @@
 //! The certificates for a token endpoint or a schema registry, and their answers.
 
 use anyhow::{Context, Error, Result, ensure};
-use hollowcast::store::Proxy;
+use hollowcast::internal::store::Proxy;
 use reqwest::{Certificate, Client, ClientBuilder, Response, Url};
 
 use crate::settings::Properties;

@@ -207,6 +207,7 @@ fn inbox_prefix(prefix: &str) -> Result<String, &'static str> {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     fn parse(url: &str, environment: &[(&str, &str)]) -> Result<Settings, NatsError> {

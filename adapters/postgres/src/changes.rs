@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
+use hollowcast::internal::wire::RecordBuilder;
 use hollowcast::producer::ChangeWriter;
-use hollowcast::wire::RecordBuilder;
 use hollowcast::{Error, ErrorKind, Result, State};
 use hollowcast_runtime::feed::CopyAgain;
 use pg_walstream::ColumnData;

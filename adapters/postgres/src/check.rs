@@ -2,9 +2,9 @@
 
 use anyhow::{Context, Result, bail, ensure};
 use futures::FutureExt;
-use hollowcast::cache::Memory;
-use hollowcast::fleet::Demand;
-use hollowcast::log::Tail;
+use hollowcast::internal::cache::Memory;
+use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::log::Tail;
 use hollowcast::schema::TypeFilter;
 use hollowcast::tools::{History, HistoryOptions};
 use hollowcast::{ErrorKind, Schema};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hollowcast::cache::{StateDirectoryOptions, StateSetting};
+use hollowcast::internal::cache::{StateDirectoryOptions, StateSetting};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 

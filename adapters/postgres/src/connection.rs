@@ -3,7 +3,7 @@
 use std::sync::mpsc::{SyncSender, sync_channel};
 
 use anyhow::{Context, Result};
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::error::Error;
 
-use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, Type};
-use hollowcast::wire::{
+use hollowcast::internal::wire::{
     ElementSize, KeyPlan, Pointer, PointerPosition, RecordBuilder, StructPosition, StructReader, element_size,
 };
+use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, Type};
 use hollowcast::{Result, Schema};
 
 use crate::field_type::{FieldType, Spelling};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use hollowcast_runtime::feed::Health;
 use hollowcast_runtime::metrics::Metrics;
 use prometheus::{Gauge, IntCounter};

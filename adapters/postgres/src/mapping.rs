@@ -2,12 +2,13 @@
 
 use std::collections::HashSet;
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::{FieldsByType, Loss, NextVersion, refused_losses};
+use hollowcast::internal::wire::RecordBuilder;
 use hollowcast::schema::infer::field_name;
 use hollowcast::schema::{
     DeclaredType, Field, FieldKind, Logical, MemberDeclaration, SchemaDeclaration, StructDefinition, Type,
 };
-use hollowcast::unfilled::{FieldsByType, Loss, NextVersion, refused_losses};
-use hollowcast::wire::RecordBuilder;
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
 use hollowcast_runtime::feed::{SourceContext, TypeFills, fill_advice};
 

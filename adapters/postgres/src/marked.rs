@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use serde::Deserialize;
 use tokio::task::JoinSet;
 use tokio::time::sleep;

@@ -1,9 +1,9 @@
 //! Words the error about a row that cannot become a record: its table, key and column, and the way out.
 
 use hollowcast::Error;
+use hollowcast::internal::wire::MAX_VALUE_BYTES;
 use hollowcast::producer::ProducerError;
 use hollowcast::schema::Logical;
-use hollowcast::wire::MAX_VALUE_BYTES;
 
 use crate::encoder::{Cell, Encoder, Target};
 use crate::invalid;

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use futures::TryFutureExt;
 use hollowcast::Dataset;
-use hollowcast::log::Tail;
+use hollowcast::internal::log::Tail;
 use hollowcast_runtime::feed::CopyAgain;
 use pg_walstream::parse_lsn;
 use serde::Deserialize;

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryFutureExt};
+use hollowcast::internal::unfilled::FieldsByType;
+use hollowcast::internal::wire::RecordBuilder;
 use hollowcast::producer::{ChangeWriter, Writer};
-use hollowcast::unfilled::FieldsByType;
-use hollowcast::wire::RecordBuilder;
 use hollowcast::{Error, ErrorKind, State};
 use hollowcast_runtime::feed::{
     Batch, ChangeSource, CopyAgain, Description, FullCopy, Preparation, SourceContext,

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, anyhow, bail, ensure};
 use futures::stream::{BoxStream, try_unfold};
 use futures::{FutureExt, StreamExt};
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use hollowcast_runtime::feed::Batch;
 use pg_walstream::{LogicalReplicationParser, parse_keepalive_message};
 use prometheus::Gauge;

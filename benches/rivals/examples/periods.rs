@@ -8,6 +8,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use hollowcast::consumer::Memory;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Logical, MemberDeclaration, SchemaDeclaration, StructIndex, Type};
 use hollowcast::state::{IndexDefinition, IntervalDefinition, Row};
 use hollowcast::{Consumer, Dataset, Producer, Schema, Store};

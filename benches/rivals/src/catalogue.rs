@@ -58,6 +58,7 @@ fn zipf(random: &mut Stream, bound: usize) -> usize {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

@@ -33,6 +33,7 @@ pub(crate) fn upload(files: &[PathBuf], store: &Path) -> Result<u64> {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use hollowcast::State;
+use hollowcast::internal::prelude::*;
 use hollowcast::tools::{Comparison, RecordPair};
 
 use crate::cursors::write_batch;

@@ -6,7 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::SyncSender;
 use std::time::{Duration, UNIX_EPOCH};
 
-use hollowcast::consumer::{Family, Meter, Packing};
+use hollowcast::consumer::Packing;
+use hollowcast::internal::consumer::{Family, Meter};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Consumer, State, Version};
 use serde::Deserialize;
 use serde_json::json;
@@ -145,7 +147,7 @@ pub(crate) fn cancel<'c>(addon: &Addon, env: Env<'c>, [request, ..]: Arguments<'
 pub(crate) fn events<'c>(addon: &Addon, env: Env<'c>, _: Arguments<'c>) -> Result<Value<'c>> {
     let (mut consumers, mut states) = (addon.consumers.borrow_mut(), addon.states.borrow_mut());
     let warning = |message| json!({"consumer": 0, "kind": "warning", "message": message});
-    let mut events: Vec<_> = hollowcast::warnings::take().into_iter().map(warning).collect();
+    let mut events: Vec<_> = hollowcast::internal::warnings::take().into_iter().map(warning).collect();
     for (consumer, event) in addon.mailbox.take() {
         events.push(match event {
             Event::Moved => json!({"consumer": consumer, "kind": "moved"}),
@@ -250,9 +252,9 @@ pub(crate) fn keep_alive<'c>(addon: &Addon, env: Env<'c>, [is_kept, ..]: Argumen
 
 pub(crate) fn expect_end<'c>(_: &Addon, env: Env<'c>, [is_expected, ..]: Arguments<'c>) -> Result<Value<'c>> {
     if env.as_boolean(is_expected) == Some(true) {
-        hollowcast::fleet::expect_end();
+        hollowcast::internal::fleet::expect_end();
     } else {
-        hollowcast::fleet::expect_no_end();
+        hollowcast::internal::fleet::expect_no_end();
     }
     env.undefined()
 }
@@ -264,8 +266,8 @@ pub(crate) fn exit<'c>(addon: &Addon, env: Env<'c>, [is_death, ..]: Arguments<'c
         IS_DYING.store(true, Ordering::SeqCst);
     } else {
         // This also covers the consumers that are still starting.
-        hollowcast::fleet::expect_end();
-        hollowcast::fleet::leave_starting_blocking(EXIT_PATIENCE);
+        hollowcast::internal::fleet::expect_end();
+        hollowcast::internal::fleet::leave_starting_blocking(EXIT_PATIENCE);
         leave(consumers.open.values().map(|(consumer, _)| Arc::clone(consumer)).collect());
     }
     consumers.has_exited = true;

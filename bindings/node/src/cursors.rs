@@ -5,6 +5,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use hollowcast::State;
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{Index, IndexError, Row};
 
 use crate::Addon;

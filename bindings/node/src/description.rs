@@ -1,6 +1,7 @@
 //! Describes a state to JavaScript. `lib/addon.js` has the same types.
 
 use hollowcast::State;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
 use hollowcast::state::IndexField;
 use serde_json::{Value, json};

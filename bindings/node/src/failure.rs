@@ -1,7 +1,8 @@
 //! The reasons why a call throws.
 
-use hollowcast::error::{Classify, redact};
-use hollowcast::tools::conversion::ConversionError;
+use hollowcast::error::Classify;
+use hollowcast::internal::error::redact;
+use hollowcast::internal::tools::conversion::ConversionError;
 use hollowcast::{Error, ErrorKind};
 use serde::Serialize;
 

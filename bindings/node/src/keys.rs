@@ -1,9 +1,9 @@
 //! Converts the keys of JavaScript.
 
 use hollowcast::Part;
+use hollowcast::internal::wire::KeyKind;
 use hollowcast::schema::{Logical, Schema, TypeIndex};
 use hollowcast::state::{IndexValue, IntervalIndex, KeyBytes, Table};
-use hollowcast::wire::KeyKind;
 
 use crate::Addon;
 use crate::failure::{Failure, Result};

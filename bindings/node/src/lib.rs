@@ -48,7 +48,7 @@ impl Addon {
     fn new(doorbell: Doorbell, tapes: tape::Tapes) -> Self {
         let mailbox = Arc::new(Mailbox::new(doorbell));
         shortage::add_thread(&mailbox);
-        hollowcast::warnings::collect(shortage::wake_first_thread);
+        hollowcast::internal::warnings::collect(shortage::wake_first_thread);
         Self {
             mailbox,
             shortages: RefCell::default(),

@@ -4,7 +4,8 @@ use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use hollowcast::consumer::{Compacted, Meter, Objection, Refresh, RefreshListener, StateChange};
+use hollowcast::consumer::{Compacted, Objection, Refresh, RefreshListener, StateChange};
+use hollowcast::internal::consumer::Meter;
 use hollowcast::{Consumer, Error, State};
 
 use crate::failure::{Failure, Result};

@@ -1,6 +1,6 @@
 //! The metrics of consumers.
 
-use hollowcast::consumer::{Family, Meter, Sample};
+use hollowcast::internal::consumer::{Family, Meter, Sample};
 use serde_json::json;
 
 use crate::Addon;

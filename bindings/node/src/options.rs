@@ -5,9 +5,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::cache::StateDirectory;
-use hollowcast::consumer::{ConsumerSettings, Memory, Meter};
-use hollowcast::state::DeclaredIndex;
+use hollowcast::consumer::Memory;
+use hollowcast::internal::cache::StateDirectory;
+use hollowcast::internal::consumer::{ConsumerSettings, Meter};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::state::DeclaredIndex;
 use hollowcast::{Consumer, Dataset, Version};
 use hollowcast_nats::NatsBus;
 use serde::Deserialize;

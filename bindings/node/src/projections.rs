@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use hollowcast::format::sections::packed::Wanted;
+use hollowcast::internal::format::sections::packed::Wanted;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::tools::conversion::{Allowance, FieldPlan, PlannedStruct, PlannedValue};
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::Schema;
 use hollowcast::state::Row;
-use hollowcast::tools::conversion::{Allowance, FieldPlan, PlannedStruct, PlannedValue};
-use hollowcast::wire::StructReader;
 
 use crate::Addon;
 use crate::description::inner_struct;

@@ -4,9 +4,10 @@ use std::cell::OnceCell;
 use std::sync::Arc;
 
 use hollowcast::State;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::StructIndex;
 use hollowcast::state::IntervalIndex;
-use hollowcast::wire::StructReader;
 
 use crate::failure::{Failure, Result};
 use crate::keys::{self, Searched};

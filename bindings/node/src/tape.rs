@@ -19,11 +19,11 @@ use std::cell::Cell;
 use std::sync::Arc;
 
 use encoding_rs::mem::convert_utf8_to_utf16_without_replacement;
-use hollowcast::schema::Schema;
-use hollowcast::tools::conversion::{
+use hollowcast::internal::tools::conversion::{
     Allowance, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct, PlannedValue, PointerDefaults,
 };
-use hollowcast::wire::StructReader;
+use hollowcast::internal::wire::StructReader;
+use hollowcast::schema::Schema;
 use smallvec::SmallVec;
 
 use crate::failure::{Failure, Result};

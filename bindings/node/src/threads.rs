@@ -2,7 +2,7 @@
 
 use std::sync::OnceLock;
 
-use hollowcast::workers;
+use hollowcast::internal::workers;
 use tokio::runtime::Runtime;
 use tokio::sync::RwLock;
 

@@ -4,6 +4,7 @@ use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hollowcast::consumer::ConsumerBuilder;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{FieldKind, Schema, StructIndex, Type};
 use pyo3::prelude::*;
 

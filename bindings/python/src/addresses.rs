@@ -2,7 +2,8 @@
 
 use std::net::Ipv6Addr;
 
-use hollowcast::schema::{Logical, address};
+use hollowcast::internal::schema::address;
+use hollowcast::schema::Logical;
 use pyo3::intern;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;

@@ -1,6 +1,6 @@
 //! Makes the objects of a dataclass or a pydantic model.
 
-use hollowcast::tools::conversion::Numbers;
+use hollowcast::internal::tools::conversion::Numbers;
 use pyo3::prelude::*;
 use pyo3::types::{PyByteArray, PyTuple};
 

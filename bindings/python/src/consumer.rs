@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use hollowcast::cache::CacheError;
-use hollowcast::consumer::{
-    ConsumerSettings, HoldReason, Memory, Meter, Packing, Refresh, RefreshListener, Status,
-};
+use hollowcast::consumer::{HoldReason, Memory, Packing, Refresh, RefreshListener, Status};
+use hollowcast::internal::cache::CacheError;
+use hollowcast::internal::consumer::{ConsumerSettings, Meter};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Error, Version};
 use pyo3::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -99,7 +99,7 @@ impl RefreshListener for LastRefresh {
         self.lacks_room.store(lacks_room, Ordering::Relaxed);
         let text = Some(error.to_string());
         if self.error.send_replace(text.clone()) != text && self.has_started.load(Ordering::Relaxed) {
-            hollowcast::warnings::warn(&format!("the refresh failed: {error}"));
+            hollowcast::internal::warnings::warn(&format!("the refresh failed: {error}"));
         }
     }
 }
@@ -148,7 +148,7 @@ impl Consumer {
         last_refresh.has_started.store(true, Ordering::Relaxed);
         // The start has fallen back on the version that this host served last.
         if let Some(error) = &*last_refresh.error.borrow() {
-            hollowcast::warnings::warn(&format!("the refresh failed: {error}"));
+            hollowcast::internal::warnings::warn(&format!("the refresh failed: {error}"));
         }
         let (is_closed, reading, threads) = (watch::Sender::new(false), Mutex::default(), Threads::get(py)?);
         note_consumer(py, &consumer, threads);
@@ -305,8 +305,8 @@ pub(crate) fn expect_end(py: Python<'_>) {
 
 /// Does the work of [`expect_end`] without Python.
 pub(crate) fn announce_end() {
-    hollowcast::fleet::expect_end();
-    hollowcast::fleet::leave_starting_blocking(Duration::from_secs(5));
+    hollowcast::internal::fleet::expect_end();
+    hollowcast::internal::fleet::leave_starting_blocking(Duration::from_secs(5));
 }
 
 /// Returns the metrics of some consumers in the text format of Prometheus.

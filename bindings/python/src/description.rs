@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use hollowcast::loader::{Chain, VersionLoader};
+use hollowcast::internal::loader::{Chain, VersionLoader};
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Collection, Field, Schema, StructDefinition, Type, TypeFilter, TypeIndex};
 use hollowcast::{ErrorKind, Version};
 use pyo3::prelude::*;

@@ -2,12 +2,12 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type};
-use hollowcast::tools::conversion::{
+use hollowcast::internal::tools::conversion::{
     Allowance, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct, PlannedText, PlannedValue,
     PointerDefaults,
 };
-use hollowcast::wire::StructReader;
+use hollowcast::internal::wire::StructReader;
+use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type};
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyList, PyString};
 use pyo3::{IntoPyObjectExt, intern};

@@ -3,7 +3,9 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use hollowcast::announce::{Bus, flush};
+use hollowcast::announce::Bus;
+use hollowcast::internal::announce::flush;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::distributed::{self, Estimate, Plan, Progression, Receipt};
 use hollowcast::producer::{CycleOptions, CycleOutcome};
 use hollowcast::store::uploads_aborted;
@@ -69,7 +71,7 @@ impl Driver {
     ) -> Result<(Vec<String>, Vec<Columns>, bool)> {
         let frames = frames.into_iter().map(|(name, types)| Ok((name, Frame::read(&types)?)));
         let frames = frames.collect::<Result<_>>()?;
-        hollowcast::workers::use_all_cores();
+        hollowcast::internal::workers::use_all_cores();
         run(py, RELEASE, async |interrupt| {
             let (publisher, mut cycle) = (options.publisher(&self.notes)?, options.cycle_options()?);
             let (bus, mut stored) = (location.writers_bus()?, None);

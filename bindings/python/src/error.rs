@@ -1,8 +1,10 @@
 //! Turns errors of the library into exceptions.
 
-use hollowcast::error::{Classify, redact};
+use hollowcast::error::Classify;
+use hollowcast::internal::error::redact;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::tools::conversion::ConversionError;
 use hollowcast::state::ForeignKey;
-use hollowcast::tools::conversion::ConversionError;
 use hollowcast::{Error, ErrorKind};
 use pyo3::prelude::*;
 

@@ -12,7 +12,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
-use hollowcast::state::scan::ColumnOwner;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::state::scan::ColumnOwner;
 use pyo3::prelude::*;
 
 use crate::descriptors;

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use hollowcast::format::Manifest;
-use hollowcast::loader::{Chain, VersionLoader};
-use hollowcast::log::Target;
+use hollowcast::internal::format::Manifest;
+use hollowcast::internal::loader::{Chain, VersionLoader};
+use hollowcast::internal::log::Target;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::TypeFilter;
 use hollowcast::tools::Difference;
 use hollowcast::{Error, ErrorKind, Version};

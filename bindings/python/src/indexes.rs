@@ -4,8 +4,10 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use hollowcast::State;
 use hollowcast::dynamic::KeyValue;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::state::DeclaredIndex;
 use hollowcast::schema::{Logical, Schema, StructIndex, Type};
-use hollowcast::state::{DeclaredIndex, Index, IndexError, IndexField, IndexValue, IntervalIndex, Row};
+use hollowcast::state::{Index, IndexError, IndexField, IndexValue, IntervalIndex, Row};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use hollowcast::dynamic::{KeyValue, KeyValues};
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use hollowcast::state::Table;
 use pyo3::IntoPyObjectExt;

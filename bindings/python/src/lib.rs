@@ -57,12 +57,12 @@ mod _native {
 
     #[pyfunction]
     fn collect_warnings() {
-        hollowcast::warnings::collect(|| ());
+        hollowcast::internal::warnings::collect(|| ());
     }
 
     #[pyfunction]
     fn take_warnings() -> Vec<String> {
-        hollowcast::warnings::take()
+        hollowcast::internal::warnings::take()
     }
 
     #[pymodule_export]

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use hollowcast::announce::{Bus, InProcessBus, flush};
-use hollowcast::cache::StateDirectory;
+use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::consumer::Memory;
+use hollowcast::internal::announce::flush;
+use hollowcast::internal::cache::StateDirectory;
 use hollowcast::{Dataset, Error, ErrorKind, Result};
 use hollowcast_nats::NatsBus;
 use pyo3::prelude::*;

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use hollowcast::announce::flush;
 use hollowcast::identity::user_and_host;
-use hollowcast::loader::{Chain, VersionName};
+use hollowcast::internal::announce::flush;
+use hollowcast::internal::loader::{Chain, VersionName};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::CycleOptions;
 use hollowcast::rollout::parse_ring;
 use hollowcast::store::uploads_aborted;

@@ -1,6 +1,6 @@
 //! The result of a publication, a dry run or a rollback.
 
-use hollowcast::format::sections::changes::ChangeCounts;
+use hollowcast::internal::format::sections::changes::ChangeCounts;
 use hollowcast::producer::{CycleOutcome, DryRun};
 use hollowcast::tools::Difference;
 use hollowcast::{Error, ErrorKind, Result};

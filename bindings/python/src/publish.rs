@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::announce::Bus;
-use hollowcast::format::Tags;
-use hollowcast::producer::{CycleOptions, ProducerBuilder, Remembered, TakeoverPolicy};
+use hollowcast::internal::format::Tags;
+use hollowcast::internal::producer::Remembered;
+use hollowcast::producer::{CycleOptions, ProducerBuilder, TakeoverPolicy};
 use hollowcast::rollout::Staging;
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Dataset, Producer, Result, Schema, State};
@@ -99,7 +100,7 @@ pub(crate) fn publish(
     // They are known only after the frames were read.
     let typed: ByType<TypedValue> = typed_values.call0()?.extract()?;
     options.declarations = declarations.call0()?.extract()?;
-    hollowcast::workers::use_all_cores();
+    hollowcast::internal::workers::use_all_cores();
     run(py, RELEASE, async |interrupt| {
         location
             .announcing(async |bus| {

@@ -3,10 +3,11 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hollowcast::State;
-use hollowcast::format::sections::packed::Wanted;
+use hollowcast::internal::format::sections::packed::Wanted;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::{Field, Schema, StructIndex};
 use hollowcast::state::{Row, Table};
-use hollowcast::wire::StructReader;
 use pyo3::prelude::*;
 
 use crate::classes::ClassPlan;

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use hollowcast::Part;
 use hollowcast::consumer::StateChange;
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Type, TypeIndex};
 use hollowcast::state::{Row, Table};
 use hollowcast_records::export::Exporter;

@@ -1,7 +1,7 @@
 //! The flags for budget, limit, modes and group of the state directory.
 
 use clap::Args;
-use hollowcast::cache::StateSetting;
+use hollowcast::internal::cache::StateSetting;
 
 const HEADING: &str = "State directory";
 

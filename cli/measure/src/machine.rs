@@ -6,9 +6,9 @@ use std::io::{Read, Write};
 use std::path::Path;
 use std::time::Instant;
 
-use hollowcast::cache::{StateDirectory, StateDirectoryOptions};
 use hollowcast::environment::Environment;
-use hollowcast::segment::Segment;
+use hollowcast::internal::cache::{StateDirectory, StateDirectoryOptions};
+use hollowcast::internal::segment::Segment;
 
 use super::generator::Stream;
 

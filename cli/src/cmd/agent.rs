@@ -9,12 +9,13 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::agent::{Program, converse, converse_with_parent};
 use hollowcast::announce::Bus;
-use hollowcast::cache::StateDirectory;
 use hollowcast::consumer::{Consumer, ConsumerBuilder};
 use hollowcast::error::without_secrets;
-use hollowcast::{Dataset, Error, ErrorKind, Store, fleet, tasks};
+use hollowcast::internal::agent::{Program, converse, converse_with_parent};
+use hollowcast::internal::cache::StateDirectory;
+use hollowcast::internal::tasks;
+use hollowcast::{Dataset, Error, ErrorKind, Store};
 use hollowcast_runtime::log_queue;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinSet;
@@ -95,8 +96,8 @@ impl Agent {
             conversations
                 .spawn(converse(program, input, output, move |url| offer.0.of_listed(&offer.1, url)));
         }
-        fleet::expect_end();
-        fleet::leave_starting().await;
+        hollowcast::internal::fleet::expect_end();
+        hollowcast::internal::fleet::leave_starting().await;
         Ok(exit::DONE)
     }
 }
@@ -117,9 +118,9 @@ impl Signals {
     async fn expect_end_of_parent(&mut self) {
         loop {
             self.next().await;
-            fleet::expect_end();
+            hollowcast::internal::fleet::expect_end();
             while tokio::time::timeout(LONGEST_STOP, self.next()).await.is_ok() {}
-            fleet::expect_no_end();
+            hollowcast::internal::fleet::expect_no_end();
         }
     }
 }

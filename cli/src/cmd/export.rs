@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
-use hollowcast::loader::VersionName;
+use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::store::refuse_foreign_path;
 use hollowcast::state::{Row, State, Table};
-use hollowcast::store::refuse_foreign_path;
 use hollowcast_records::export::{CsvOptions, ExportError, Exporter};
 use hollowcast_records::ingest::Delimiter;
 use hollowcast_records::sort_key;

@@ -2,12 +2,13 @@
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::Dataset;
 use hollowcast::advice::escaped;
-use hollowcast::loader::VersionName;
+use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::rules;
 use hollowcast::schema::Schema;
 use hollowcast::state::Row;
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::{Dataset, rules};
 use hollowcast_records::filter::{Condition, FilterError, Query, Selection};
 use hollowcast_records::internal::{containing_warning, is_connective, warning};
 use hollowcast_records::publication::NoOverlap;

@@ -5,7 +5,8 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::fleet::{self, Standing, Stuck, Survey};
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::prelude::*;
 use hollowcast_runtime::status::predates_pin;
 use serde_json::{Value, json};
 
@@ -77,7 +78,9 @@ impl Fleet {
             }
         }
         let present = survey.consumers.iter().filter(|each| each.stuck != Some(Stuck::Silent));
-        for warning in fleet::missing_parts(present.map(|each| &each.report), chain.entry()) {
+        for warning in
+            hollowcast::internal::fleet::missing_parts(present.map(|each| &each.report), chain.entry())
+        {
             message(warning);
         }
         if survey.is_by_own_clock {

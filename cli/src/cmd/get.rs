@@ -6,8 +6,10 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::escaped;
-use hollowcast::consumer::{ConsumerSettings, Wait};
-use hollowcast::loader::VersionName;
+use hollowcast::consumer::Wait;
+use hollowcast::internal::consumer::ConsumerSettings;
+use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::prelude::*;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Consumer, State};
 

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::escaped;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Schema, TypeFilter};
 use hollowcast::tools::{HistoryEntry, HistoryOptions, RecordChange};
 use serde::Serialize;

@@ -5,11 +5,12 @@ use std::collections::HashMap;
 use anyhow::Result;
 use clap::Args;
 use clap::builder::RangedU64ValueParser;
-use hollowcast::format::{Manifest, ManifestReference};
-use hollowcast::loader::{Chain, LoadError};
-use hollowcast::log::{EntryKind, LogEntry};
+use hollowcast::internal::format::{Manifest, ManifestReference};
+use hollowcast::internal::loader::{Chain, LoadError};
+use hollowcast::internal::log::{EntryKind, LogEntry};
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::ring_label;
-use hollowcast::signing::{self, CheckedEntry};
+use hollowcast::signing::CheckedEntry;
 use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
@@ -66,9 +67,12 @@ impl Log {
         let dataset = self.dataset.open(common)?;
         let length = Listing::length(self.limit, common.json);
         // One more number tells whether there are older entries.
-        let all = signing::entry_numbers(&dataset, length.saturating_add(1)).await?;
+        let all = hollowcast::internal::signing::entry_numbers(&dataset, length.saturating_add(1)).await?;
         let (older, numbers) = all.split_at(all.len().saturating_sub(length));
-        let newest = signing::entries_at(&dataset, &numbers[numbers.len().saturating_sub(1)..]).await?.pop();
+        let newest =
+            hollowcast::internal::signing::entries_at(&dataset, &numbers[numbers.len().saturating_sub(1)..])
+                .await?
+                .pop();
         let is_checked = dataset.checks_signatures()?;
         if numbers.is_empty() {
             let none = LoadError::NoDataset { dataset: dataset.to_string() };
@@ -81,7 +85,8 @@ impl Log {
             false => newest.as_ref().and_then(accepted).map(|newest| Chain::at(&dataset, newest.clone())),
         };
         let mut pages = numbers.chunks(PAGE);
-        let mut entries = signing::entries_at(&dataset, pages.next().unwrap_or_default()).await?;
+        let mut entries =
+            hollowcast::internal::signing::entries_at(&dataset, pages.next().unwrap_or_default()).await?;
         let is_signed = entries.iter().chain(&newest).any(|entry| Signature::of(entry, is_checked).is_some());
         let mut listing = match common.json {
             true => Listing::json(self.limit),
@@ -99,7 +104,7 @@ impl Log {
             });
             let is_read = listing.print(&lines.collect::<Vec<_>>())?;
             let Some(page) = pages.next().filter(|_| is_read) else { break };
-            entries = signing::entries_at(&dataset, page).await?;
+            entries = hollowcast::internal::signing::entries_at(&dataset, page).await?;
         }
         listing.finish(!older.is_empty())?;
         Ok(exit::DONE)
@@ -245,7 +250,7 @@ impl Row<'_> {
             time(entry.at),
             match is_repair {
                 true => "repair",
-                false if hollowcast::rules::is_change(entry) => "rules",
+                false if hollowcast::internal::rules::is_change(entry) => "rules",
                 false => kind_name(entry.kind),
             }
             .to_owned(),

@@ -7,9 +7,9 @@ use clap::Args;
 use futures::{StreamExt, stream};
 use hollowcast::Dataset;
 use hollowcast::consumer::Memory;
-use hollowcast::format::Manifest;
-use hollowcast::loader::{Chain, VersionLoader};
-use hollowcast::log::LogEntry;
+use hollowcast::internal::format::Manifest;
+use hollowcast::internal::loader::{Chain, VersionLoader};
+use hollowcast::internal::log::LogEntry;
 use serde_json::{Map, Value, json};
 
 use crate::arguments::{Common, DatasetUrl};

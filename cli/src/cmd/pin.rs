@@ -2,8 +2,8 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::loader::{Chain, VersionName};
-use hollowcast::log::Target;
+use hollowcast::internal::loader::{Chain, VersionName};
+use hollowcast::internal::log::Target;
 use hollowcast::operator::OperatorOutcome;
 use hollowcast::rollout::{Staging, parse_ring};
 use serde_json::json;

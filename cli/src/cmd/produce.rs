@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::error::without_secrets;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::Deltas;
 use hollowcast::rollout::Controller;
 use hollowcast_records::publication::{Checks, Rules};

@@ -4,6 +4,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::Dataset;
 use hollowcast::identity::user_and_host;
+use hollowcast::internal::prelude::*;
 use hollowcast::retention::{Retention, RetentionPolicy, RetentionReport};
 use hollowcast_runtime::status::short_history_text;
 use serde_json::{Value, json};

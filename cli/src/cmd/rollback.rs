@@ -5,7 +5,8 @@ use std::time::Instant;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::loader::VersionName;
+use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, Producer};
 use hollowcast::schema::Schema;
 use hollowcast_records::publication;

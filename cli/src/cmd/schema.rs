@@ -2,8 +2,10 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::fleet::{Demand, Fleet, some_names};
-use hollowcast::loader::VersionName;
+use hollowcast::fleet::Fleet;
+use hollowcast::internal::fleet::{Demand, some_names};
+use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::prelude::*;
 use hollowcast_records::internal::describe::fields::{FieldUse, VersionFields};
 use serde_json::{Value, json};
 

@@ -7,7 +7,7 @@ use clap::{ArgGroup, Args};
 use hollowcast::Dataset;
 use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
 use hollowcast::signing::{RepairPlan, Signer, signer_of};
 use serde_json::{Value, json};
 

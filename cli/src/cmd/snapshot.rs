@@ -2,9 +2,10 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::format::Compression;
 use hollowcast::identity::user_and_host;
-use hollowcast::loader::VersionName;
+use hollowcast::internal::format::Compression;
+use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{SnapshotBuilder, SnapshotOutcome};
 use serde_json::json;
 

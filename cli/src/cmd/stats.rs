@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::loader::VersionName;
+use hollowcast::internal::loader::VersionName;
 use hollowcast::tools::TypeStats;
 use serde_json::{Value, json};
 

@@ -2,8 +2,8 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::loader::VersionName;
-use hollowcast::mirror::MirrorStatus;
+use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::mirror::MirrorStatus;
 use hollowcast::signing::Signed;
 use hollowcast::tools::VerifyOptions;
 use hollowcast::{Dataset, Version};
@@ -60,9 +60,9 @@ impl Verify {
             }
             mirror => mirror,
         };
-        hollowcast::rules::read(&dataset).await?;
+        hollowcast::internal::rules::read(&dataset).await?;
         let signed = hollowcast::signing::newest(&dataset).await?;
-        let unlisted = hollowcast::signing::unlisted_publishers(&dataset).await?;
+        let unlisted = hollowcast::internal::signing::unlisted_publishers(&dataset).await?;
         if common.json {
             print_json(&json!({
                 "clean": true,

@@ -10,9 +10,11 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::consumer::{
-    Consumer, ConsumerSettings, HoldReason, Memory, Refresh, RefreshListener, RefreshRoute, StateChange,
+    Consumer, HoldReason, Memory, Refresh, RefreshListener, RefreshRoute, StateChange,
 };
 use hollowcast::identifiers::Sequence;
+use hollowcast::internal::consumer::ConsumerSettings;
+use hollowcast::internal::prelude::*;
 use hollowcast::tools::Difference;
 use hollowcast::{ErrorKind, Part, Version};
 use serde_json::json;

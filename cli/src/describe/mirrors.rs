@@ -2,8 +2,8 @@
 
 use anyhow::Result;
 use hollowcast::Dataset;
-use hollowcast::log::TailObject;
-use hollowcast::mirror::{MirrorRole, MirrorStatus, last_sync};
+use hollowcast::internal::log::TailObject;
+use hollowcast::internal::mirror::{MirrorRole, MirrorStatus, last_sync};
 use hollowcast_runtime::status::{age_text, is_stale};
 use serde_json::{Value, json};
 

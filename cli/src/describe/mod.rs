@@ -7,7 +7,7 @@ pub(crate) mod refusals;
 pub(crate) mod signatures;
 pub(crate) mod table;
 
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
 pub(crate) use hollowcast_records::internal::describe::{authors, differences, holds, notes, rollouts};
 
 use crate::output::message;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use hollowcast::format::MAX_TAGS;
+use hollowcast::internal::format::MAX_TAGS;
 use serde_json::{Value, json};
 
 use crate::support::waiting::WithDeadline;

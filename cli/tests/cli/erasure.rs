@@ -7,10 +7,10 @@ use std::path::Path;
 use std::process::{ChildStdin, Command, Stdio};
 use std::sync::{Arc, Mutex};
 
-use hollowcast::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
-use hollowcast::format::{BlobHeader, BlobReference, SectionDecoder, head_length};
 use hollowcast::identifiers::ContentHash;
-use hollowcast::segment::Segment;
+use hollowcast::internal::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
+use hollowcast::internal::format::{BlobHeader, BlobReference, SectionDecoder, head_length};
+use hollowcast::internal::segment::Segment;
 
 use crate::support::service::Service;
 use crate::support::waiting::{Running, WithDeadline, until};
@@ -126,7 +126,7 @@ impl Site {
     }
 
     fn signed(mut self) -> Self {
-        let key = self.sandbox.file("owner.pem", hollowcast::signing::key_pair([1; 32]).0);
+        let key = self.sandbox.file("owner.pem", hollowcast::internal::signing::key_pair([1; 32]).0);
         self.keys.push(("HOLLOWCAST_SIGNING_KEY", key));
         let trust = self.sandbox.file("trust.toml", self.run("sign", &["--adopt"]).succeeds().stdout);
         self.keys.push(("HOLLOWCAST_TRUST", trust));

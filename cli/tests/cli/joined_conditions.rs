@@ -1,7 +1,7 @@
 //! Filters, searches and rules that seem to join several conditions.
 
 use hollowcast::Dataset;
-use hollowcast::rules::{self, Rule};
+use hollowcast::internal::rules::{self, Rule};
 
 use crate::support::Sandbox;
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use hollowcast::environment::{Environment, PausableClock};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::Memory;
 use hollowcast::{Dataset, Producer, Schema, Version};
 use serde_json::Value;

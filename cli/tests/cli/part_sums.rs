@@ -30,7 +30,7 @@ fn all_commands_keep_the_number_of_parts() {
         sandbox.run("watch", &options).succeeds().json()["records"].as_u64().unwrap()
     });
     assert!(held[0] + held[1] == 500 && !held.contains(&0), "{held:?}");
-    let key = sandbox.file("owner.pem", hollowcast::signing::key_pair([1; 32]).0);
+    let key = sandbox.file("owner.pem", hollowcast::internal::signing::key_pair([1; 32]).0);
     sandbox.run("sign", &["--adopt", "--signing-key", key.to_str().unwrap()]).succeeds();
     assert_eq!(parts(&sandbox), [1, 8, 8, 8, 8, 8, 8]);
     sandbox.run("verify", &[]).succeeds();

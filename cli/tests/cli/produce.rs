@@ -5,7 +5,7 @@
 use std::fs;
 use std::process::Command;
 
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
 use hollowcast::producer::{Memory, Producer};
 use hollowcast::{Dataset, Schema};
 

@@ -1,6 +1,6 @@
 //! `publish --from`, and `diff` of two datasets.
 
-use hollowcast::signing::key_pair;
+use hollowcast::internal::signing::key_pair;
 use serde_json::{Value, json};
 
 use crate::support::waiting::WithDeadline;
@@ -70,7 +70,7 @@ async fn a_new_target_has_its_own_identity() {
     let mut ids = Vec::new();
     for sandbox in [staging, production] {
         let dataset = hollowcast::Dataset::open(sandbox.dataset()).unwrap();
-        ids.push(hollowcast::loader::Chain::open(&dataset).await.unwrap().entry().dataset);
+        ids.push(hollowcast::internal::loader::Chain::open(&dataset).await.unwrap().entry().dataset);
     }
     assert_ne!(ids[0], ids[1]);
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use hollowcast::signing::key_pair;
+use hollowcast::internal::signing::key_pair;
 use serde_json::Value;
 
 use crate::support::service::Service;

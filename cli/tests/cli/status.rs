@@ -11,7 +11,7 @@ use std::process::Command;
 use std::time::{Duration, SystemTime};
 
 use hollowcast::consumer::{ConsumerBuilder, Memory};
-use hollowcast::log::TailObject;
+use hollowcast::internal::log::TailObject;
 use hollowcast::{Consumer, Dataset, Version};
 use serde_json::{Value, json};
 
@@ -318,7 +318,7 @@ fn lost_files_and_rules_are_damage() {
 #[test]
 fn signatures_are_checked_with_a_trust_file() {
     let sandbox = two_versions();
-    let key = sandbox.file("owner.pem", hollowcast::signing::key_pair([1; 32]).0);
+    let key = sandbox.file("owner.pem", hollowcast::internal::signing::key_pair([1; 32]).0);
     let key = format!("--signing-key={}", key.display());
     let trust = sandbox.file("trust.toml", sandbox.run("sign", &["--adopt", &key]).succeeds().stdout);
     let trust = format!("--trust={}", trust.display());

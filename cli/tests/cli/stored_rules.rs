@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::rules::{self, Rule, UnverifiedRevision};
+use hollowcast::internal::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::producer::{CycleOptions, Memory, ProducerBuilder};
-use hollowcast::rules::{self, Rule, UnverifiedRevision};
-use hollowcast::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::{Dataset, ErrorKind, Producer, Schema};
 use hollowcast_records::ingest::Source;
 use hollowcast_records::publication::{Edit, Input, InputOptions, Publisher, Typed, obey_stored_rules};
@@ -338,7 +339,7 @@ mod services {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_producer_that_skips_the_rules_warns_once() {
-    hollowcast::warnings::collect(|| ());
+    hollowcast::internal::warnings::collect(|| ());
     let sandbox = with_rules(&PRICED);
     let dataset = Dataset::open(sandbox.dataset()).unwrap();
     for (producer, expected) in [(builder(&dataset).skip_stored_rules("a repair"), 0), (builder(&dataset), 1)]
@@ -346,10 +347,10 @@ async fn a_producer_that_skips_the_rules_warns_once() {
         let (mut producer, mut warnings) = (producer.start().await.unwrap(), Vec::new());
         for price in 1..=2 {
             // Makes room, whatever other tests have logged.
-            warnings.extend(hollowcast::warnings::take());
+            warnings.extend(hollowcast::internal::warnings::take());
             set_price(&mut producer, price).await.unwrap();
         }
-        warnings.extend(hollowcast::warnings::take());
+        warnings.extend(hollowcast::internal::warnings::take());
         let own = format!("{dataset} has stored rules");
         assert_eq!(warnings.iter().filter(|text| text.contains(&own)).count(), expected, "{warnings:?}");
         producer.stop().await;

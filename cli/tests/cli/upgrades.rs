@@ -6,6 +6,7 @@
 use std::fs;
 
 use hollowcast::consumer::{Memory, Wait};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Consumer, Dataset};
 
 use crate::support::airports::airports;
@@ -386,7 +387,7 @@ fn before_rollouts_older_writers_change_nothing_during_rollouts() {
 #[ignore = "needs an older release"]
 fn an_older_consumer_follows_a_signed_dataset_and_an_older_writer_needs_a_repair() {
     let [older, newer] = releases();
-    let key = newer.file("owner.pem", hollowcast::signing::key_pair([1; 32]).0);
+    let key = newer.file("owner.pem", hollowcast::internal::signing::key_pair([1; 32]).0);
     publish(&older, 1, &[]).succeeds();
     let reader = Reader::start(&older, "a", "host-a");
     let key = ["--signing-key", key.to_str().unwrap()];

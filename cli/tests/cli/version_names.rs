@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::future::BoxFuture;
 use hollowcast::environment::{Clock, Environment};
-use hollowcast::loader::{Chain, VersionName};
+use hollowcast::internal::loader::{Chain, VersionName};
 use hollowcast::producer::{CycleOptions, Memory};
 use hollowcast::{Dataset, Producer, Schema, Store, Version};
 use hollowcast_records::ingest::Source;

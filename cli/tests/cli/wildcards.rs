@@ -8,7 +8,7 @@ use std::net::TcpStream;
 use std::process::Command;
 use std::time::{Duration, UNIX_EPOCH};
 
-use hollowcast::log::TailObject;
+use hollowcast::internal::log::TailObject;
 use serde_json::Value;
 
 use crate::support::service::Service;
@@ -137,7 +137,8 @@ fn only_its_own_source_counts_as_deleted_for_a_mirror() {
 #[tokio::test]
 async fn the_sample_of_a_source_note_is_read() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/golden/mirror-1/prices");
-    let note = hollowcast::mirror::SourceNote::read(&hollowcast::Dataset::open(folder).unwrap()).await;
+    let note =
+        hollowcast::internal::mirror::SourceNote::read(&hollowcast::Dataset::open(folder).unwrap()).await;
     assert_eq!(note.unwrap().unwrap().missing_at, Some(UNIX_EPOCH + Duration::from_secs(1_798_632_000)));
 }
 

@@ -254,7 +254,8 @@ async fn a_publication_obeys_rules_and_keeps_other_types() -> Result<()> {
     assert_delta(fixture.publish().all(&[Shop { name: "Bonn".into() }]).await);
     assert_refused(fixture.publish().all(&[Rekeyed { id: 1, value: 1 }]).await, &["has the key [\"id\"]"]);
     assert_refused(fixture.publish().all(&items(0..3)).await, &["allow_shrink"]);
-    hollowcast::rules::change(&fixture.0, "test", "", &|_| Ok(vec!["min-count Item=3".into()])).await?;
+    hollowcast::internal::rules::change(&fixture.0, "test", "", &|_| Ok(vec!["min-count Item=3".into()]))
+        .await?;
     assert_refused(fixture.publish().allow_shrink().all(&items(0..2)).await, &["stored rule min-count"]);
     fixture.publish().allow_shrink().all(&items(0..3)).await?;
     assert_eq!(fixture.consumer().start().await?.read().len(), 4);

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::ProducerBuilder;
 use hollowcast::{Record, Result};
 use serde::Serialize;

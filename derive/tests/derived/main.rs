@@ -27,6 +27,7 @@ use std::fmt::Display;
 use std::sync::Mutex;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Packing, Wait};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, CycleOutcome, ProducerBuilder};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Consumer, Dataset, Producer, Record, Result, Schema, Store};
@@ -132,7 +133,9 @@ async fn start_packed(builder: ConsumerBuilder) -> (Consumer, TempDir) {
 /// Takes the warnings about one dataset since the last call, and keeps those of other tests.
 fn warnings_of(dataset: &str) -> Vec<String> {
     static WARNINGS: Mutex<Vec<String>> = Mutex::new(Vec::new());
-    hollowcast::warnings::collect(|| WARNINGS.lock().unwrap().extend(hollowcast::warnings::take()));
+    hollowcast::internal::warnings::collect(|| {
+        WARNINGS.lock().unwrap().extend(hollowcast::internal::warnings::take());
+    });
     WARNINGS.lock().unwrap().extract_if(.., |it| it.starts_with(&format!("{dataset}:"))).collect()
 }
 

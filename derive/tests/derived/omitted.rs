@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use hollowcast::omitted::Omissions;
+use hollowcast::internal::omitted::Omissions;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::producer::CycleOptions;
 use hollowcast::producer::distributed::{Driver, Estimate};
-use hollowcast::unfilled::FieldsByType;
 use hollowcast::{Record, Result};
 use serde_json::json;
 

@@ -1,6 +1,7 @@
 //! A consumer whose declared structs own their fields keeps packed rows, until its program borrows a record.
 
 use hollowcast::consumer::{ConsumerBuilder, Memory};
+use hollowcast::internal::prelude::*;
 use hollowcast::state::Row;
 use hollowcast::{Consumer, Record, Result, State, Version};
 use tempfile::TempDir;

@@ -1,5 +1,6 @@
 //! A program that has asked for packed rows is told once if it reads plain ones.
 
+use hollowcast::internal::prelude::*;
 use hollowcast::state::RowBuffer;
 use hollowcast::{Record, Result, State, Store};
 

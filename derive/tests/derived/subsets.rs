@@ -5,8 +5,9 @@
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::StructReader;
 use hollowcast::state::Key;
-use hollowcast::wire::StructReader;
 use hollowcast::{Record, Result, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -127,7 +128,9 @@ fn check_calls_of_bindings(state: &State, keys: &[String], expected: &[Option<It
     let wanted =
         table.wanted(schema, schema.structure(structure).fields.iter().filter(|it| it.name == "code"));
     let code = |record: StructReader<'_>| {
-        hollowcast::wire::DynamicStruct::new(schema, structure, record).field::<String>("code").unwrap()
+        hollowcast::internal::wire::DynamicStruct::new(schema, structure, record)
+            .field::<String>("code")
+            .unwrap()
     };
     let keys = keys.iter().map(|key| <String as Key>::bytes(key));
     let mut codes: Vec<_> = keys.clone().map(|key| table.read_by_key(key.as_ref(), &wanted, code)).collect();

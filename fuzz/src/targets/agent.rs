@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use hollowcast::Consumer;
-use hollowcast::agent::converse_with_parent;
 use hollowcast::consumer::Memory;
+use hollowcast::internal::agent::converse_with_parent;
 use tokio::io::AsyncWriteExt;
 
 use crate::sample::SAMPLE;

@@ -3,11 +3,11 @@
 use anyhow::Result;
 use hollowcast::Schema;
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
-use hollowcast::schema::{DeclaredType, MemberDeclaration, SchemaDeclaration, StructIndex, Type};
-use hollowcast::tools::conversion::{
+use hollowcast::internal::tools::conversion::{
     Allowance, ConversionError, ConversionPlan, PlannedStruct, PlannedValue, PointerDefaults,
 };
-use hollowcast::wire::{StructReader, WireError};
+use hollowcast::internal::wire::{StructReader, WireError};
+use hollowcast::schema::{DeclaredType, MemberDeclaration, SchemaDeclaration, StructIndex, Type};
 
 use super::Target;
 

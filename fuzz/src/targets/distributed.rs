@@ -4,9 +4,10 @@
 
 use anyhow::{Context, Result, bail};
 use hollowcast::identifiers::ContentHash;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::gather;
 use hollowcast::producer::distributed::{Driver, Estimate, Plan, Progression, Receipt, Task, TaskOptions};
 use hollowcast::producer::{CycleOptions, Memory, TakeoverPolicy};
-use hollowcast::wire::gather;
 use hollowcast::{Dataset, Producer, Version};
 
 use super::Target;

@@ -2,9 +2,9 @@
 
 use anyhow::Result;
 use hollowcast::Schema;
+use hollowcast::internal::wire::{CopyPlans, StructReader};
 use hollowcast::schema::infer::{Observed, infer};
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::{CopyPlans, StructReader};
 use hollowcast_records::ingest::{Order, Source, TextOptions, encode, observe};
 
 use super::{Target, labelled, schema};
@@ -49,7 +49,7 @@ pub(super) fn dialects() -> Result<Target> {
 
 fn read(source: Source, known: &Schema) -> Result<()> {
     let (files, sources) = (&[source.name().to_owned()], [source]);
-    hollowcast::on_one_thread(|| {
+    hollowcast::internal::workers::on_one_thread(|| {
         let _ = convert(&sources, known).map_err(|error| error.to_string());
         let records = &observe(&sources, &|_| {})?;
         let observed = Observed { type_name: TYPE, key: &[], records, files };

@@ -1,7 +1,7 @@
 //! Logical types and their values.
 
 use anyhow::Result;
-use hollowcast::loader::VersionName;
+use hollowcast::internal::loader::VersionName;
 use hollowcast::schema::Logical;
 
 use super::labelled;

@@ -6,11 +6,11 @@ use anyhow::{Context, Result, bail};
 use hollowcast::announce::Announcement;
 use hollowcast::fleet::Fleet;
 use hollowcast::identifiers::Sequence;
-use hollowcast::loader::Chain;
-use hollowcast::log::{LogEntry, LogError};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::{LogEntry, LogError};
+use hollowcast::internal::store::{ObjectKind, ObjectName};
 use hollowcast::producer::{Memory, TakeoverPolicy};
 use hollowcast::rollout::{Controller, Status};
-use hollowcast::store::{ObjectKind, ObjectName};
 use hollowcast::tools::{Refusal, VerifyError, VerifyOptions, verify};
 use hollowcast::{Dataset, Operator, Producer, Retention, RetentionPolicy, Schema, Version};
 

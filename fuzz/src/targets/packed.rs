@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use anyhow::{Result, bail};
-use hollowcast::format::sections::packed::{PackedRows, UnpackedRow, Wanted, pack_to_words};
-use hollowcast::format::sections::shard::ShardRows;
-use hollowcast::segment::Segment;
-use hollowcast::wire::{StructReader, words_behind};
+use hollowcast::internal::format::sections::packed::{PackedRows, UnpackedRow, Wanted, pack_to_words};
+use hollowcast::internal::format::sections::shard::ShardRows;
+use hollowcast::internal::segment::Segment;
+use hollowcast::internal::wire::{StructReader, words_behind};
 
 use super::labelled;
 

@@ -1,9 +1,9 @@
 //! Patches, in a delta whose hashes and fingerprints confirm what they expand to.
 
 use anyhow::Result;
-use hollowcast::format::SectionKind;
-use hollowcast::format::sections::patches::Patches;
-use hollowcast::format::sections::rows::RowWidth;
+use hollowcast::internal::format::SectionKind;
+use hollowcast::internal::format::sections::patches::Patches;
+use hollowcast::internal::format::sections::rows::RowWidth;
 
 use super::Target;
 use super::sections::{after_changes, first_state, records_of, travel_with};

@@ -2,8 +2,8 @@
 
 use anyhow::{Context, Error, Result};
 use hollowcast::Store;
+use hollowcast::internal::wire::{CopyPlans, StructReader};
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::{CopyPlans, StructReader};
 use hollowcast_postgres::{encode_row, parse_untrusted};
 use hollowcast_runtime::feed::SourceContext;
 use hollowcast_runtime::metrics::Metrics;

@@ -75,7 +75,7 @@ fn plain_options() -> InputOptions {
 
 /// Finds the schema of the files, and converts them to records.
 fn prepare(publisher: Publisher, open: impl Fn() -> Result<Vec<Typed<Source>>> + Send) -> Result<()> {
-    hollowcast::on_one_thread(move || {
+    hollowcast::internal::workers::on_one_thread(move || {
         let records = publisher.prepare(Input { sources: open()?, deletes: Vec::new() }, None)?;
         let sources: Vec<_> = open()?.into_iter().map(|source| source.value).collect();
         convert(&sources, records.schema())

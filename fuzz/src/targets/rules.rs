@@ -1,7 +1,7 @@
 //! The stored rules of a dataset.
 
 use anyhow::{Error, Result};
-use hollowcast::rules::{Rule, UnverifiedRevision};
+use hollowcast::internal::rules::{Rule, UnverifiedRevision};
 use hollowcast_records::internal::stored::validator_of;
 
 /// Reads a revision, and makes validators of its rules.

@@ -2,11 +2,11 @@
 
 use anyhow::{Context, Result};
 use hollowcast::Schema;
+use hollowcast::internal::store::ObjectKind;
+use hollowcast::internal::tools::conversion::{ConversionPlan, PointerDefaults};
+use hollowcast::internal::wire::{CopyPlans, KeyPlan, StructReader};
 use hollowcast::schema::TypeIndex;
-use hollowcast::store::ObjectKind;
-use hollowcast::tools::conversion::{ConversionPlan, PointerDefaults};
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::{CopyPlans, KeyPlan, StructReader};
 use hollowcast_records::ingest::KeyParser;
 
 use super::Target;

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
-use hollowcast::format::sections::changes::Changes;
-use hollowcast::format::sections::shard::{ShardKeys, ShardRows};
-use hollowcast::format::{BlobWriter, BlobWriterOptions, SectionDecoder, SectionId, SectionKind};
 use hollowcast::identifiers::{Fingerprint, TypeId};
-use hollowcast::store::ObjectKind;
-use hollowcast::wire::{StructReader, gather, record_hash};
+use hollowcast::internal::format::sections::changes::Changes;
+use hollowcast::internal::format::sections::shard::{ShardKeys, ShardRows};
+use hollowcast::internal::format::{BlobWriter, BlobWriterOptions, SectionDecoder, SectionId, SectionKind};
+use hollowcast::internal::store::ObjectKind;
+use hollowcast::internal::wire::{StructReader, gather, record_hash};
 use hollowcast::{State, Version};
 
 use super::{Target, labelled};

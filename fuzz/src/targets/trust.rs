@@ -5,8 +5,8 @@ use std::path::Path;
 
 use anyhow::Result;
 use hollowcast::Dataset;
-use hollowcast::loader::Chain;
-use hollowcast::signing::key_pair;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::signing::key_pair;
 use toml::{Table, Value};
 
 use super::Target;

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
-use hollowcast::cache::Memory;
+use hollowcast::internal::cache::Memory;
 use hollowcast::{Consumer, Dataset, State};
 use hollowcast_processes::{Process, Ready, built_program, free_address, output_of};
 use pg_walstream::parse_lsn;

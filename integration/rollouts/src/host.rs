@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use fastrand::Rng;
 use futures::FutureExt;
 use hollowcast::consumer::{ConsumerBuilder, RefreshListener, StateChange};
-use hollowcast::store::faulty::{Event, FaultyStore};
+use hollowcast::internal::store::faulty::{Event, FaultyStore};
 use hollowcast::{Consumer, Version};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};

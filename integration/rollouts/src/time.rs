@@ -14,7 +14,7 @@ const VERSIONS_OF_RUN: u32 = 20;
 
 /// Runs on a clock that jumps to the next moment that a task waits for.
 pub(crate) fn simulate<T: Send>(run: impl AsyncFnOnce() -> Result<T> + Send) -> Result<T> {
-    hollowcast::on_one_thread(|| {
+    hollowcast::internal::workers::on_one_thread(|| {
         Builder::new_current_thread().enable_time().start_paused(true).build()?.block_on(run())
     })
 }

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
+use hollowcast::internal::wire::StructReader;
 use hollowcast::state::Key;
-use hollowcast::wire::StructReader;
 use hollowcast::{Consumer, State};
 
 use crate::{Error, ErrorKind, Position, Result, Token};

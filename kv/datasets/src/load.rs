@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use hollowcast::Result;
+use hollowcast::internal::wire::StructReader;
 use hollowcast::progress::{Progress, Stage, Unit};
-use hollowcast::wire::StructReader;
 use hollowcast_kv_client::{Client, Content, Namespace, Operation};
 use hollowcast_records::ingest::{BytesRead, EncodeOptions, Fault, InputError, MissingFields, Order, Source};
 use hollowcast_records::internal::encode_with_note;

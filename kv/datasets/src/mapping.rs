@@ -5,12 +5,12 @@
 use std::fmt::Display;
 
 use bytes::Bytes;
+use hollowcast::internal::wire::{CopyPlans, KeyPlan, RecordBuilder, StructReader};
 use hollowcast::schema::{
     Compatibility, DeclaredType, MemberDeclaration, SchemaDeclaration, StructIndex, TypeIndex,
 };
 use hollowcast::state::Key;
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::{CopyPlans, KeyPlan, RecordBuilder, StructReader};
 use hollowcast::{Result, Schema};
 use hollowcast_kv_client::internal::{listed, quoted};
 use hollowcast_kv_client::{Content, FedNamespace, Namespace, Operation};

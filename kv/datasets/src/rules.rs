@@ -6,8 +6,8 @@ mod tests;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::{Compatibility, StructIndex};
-use hollowcast::wire::StructReader;
 use hollowcast::{Result, Schema};
 use hollowcast_kv_client::internal::quoted;
 use hollowcast_kv_client::{Content, MAX_VALUE_BYTES, Namespace, Operation};

@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use hollowcast::signing::{self, Signer, key_pair};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::signing::key_pair;
+use hollowcast::signing::{self, Signer};
 use hollowcast::{Dataset, ErrorKind};
 use hollowcast_kv_datasets::FeedConfiguration;
 use hollowcast_runtime::configuration::Configuration;

@@ -13,6 +13,7 @@ mod time_range;
 
 use std::io::{self, Write};
 
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Field, Logical, Schema, StructIndex, Type};
 use hollowcast::state::{Row, Table};
 use hollowcast::tools::json::JsonPrinter;

@@ -1,8 +1,9 @@
 //! Finds the timestamps that 64 bits of nanoseconds cannot hold: those before 1677 or after 2262.
 
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::field_values;
 use hollowcast::schema::{Field, Logical, TimeUnit};
-use hollowcast::wire::field_values;
 use rayon::prelude::*;
 
 use super::Exporter;

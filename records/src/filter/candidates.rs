@@ -3,6 +3,7 @@
 use std::ops::Bound::{self, Excluded, Included};
 
 use hollowcast::State;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::Type;
 use hollowcast::state::{
     Index, IndexDefinition, IndexField, IndexKind, IndexValue, IntervalDefinition, IntervalIndex, Row, Table,

@@ -1,9 +1,9 @@
 //! A condition that is compiled for a schema.
 
+use hollowcast::internal::state::fold_case;
+use hollowcast::internal::state::scan::{ColumnField, ColumnTest, ColumnValue, Member, Number, Ranks};
+use hollowcast::internal::wire::{StructReader, WireError};
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
-use hollowcast::state::fold_case;
-use hollowcast::state::scan::{ColumnField, ColumnTest, ColumnValue, Member, Number, Ranks};
-use hollowcast::wire::{StructReader, WireError};
 
 use super::number::{WordTest, matching_ranks, ranks_beside_fraction};
 use super::path::Path;

@@ -4,9 +4,12 @@
 
 use std::net::IpAddr;
 
-use hollowcast::schema::{Logical, RecordType, Schema, Type, address};
-use hollowcast::state::{EXCLUSIVE, Table, fold_case};
-use hollowcast::wire::StructReader;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::schema::address;
+use hollowcast::internal::state::{EXCLUSIVE, fold_case};
+use hollowcast::internal::wire::StructReader;
+use hollowcast::schema::{Logical, RecordType, Schema, Type};
+use hollowcast::state::Table;
 
 use super::comparison::Comparison;
 use super::path::Path;

@@ -2,6 +2,7 @@
 
 use hollowcast::advice::Message;
 use hollowcast::error::{Classify, ErrorKind};
+use hollowcast::internal::prelude::*;
 
 use super::Condition;
 

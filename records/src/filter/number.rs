@@ -1,9 +1,9 @@
 //! Turns comparisons of numbers, bools and enums into ranges of [ranks](Scale::rank).
 
+use hollowcast::internal::state::Floor;
+use hollowcast::internal::state::scan::{Number, Ranks, Scale};
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::Type;
-use hollowcast::state::Floor;
-use hollowcast::state::scan::{Number, Ranks, Scale};
-use hollowcast::wire::StructReader;
 
 use super::Operator;
 

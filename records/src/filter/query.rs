@@ -7,9 +7,10 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Instant;
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::{StructReader, WireError};
 use hollowcast::schema::TypeIndex;
 use hollowcast::state::{IndexDefinition, IntervalDefinition, Row, Table};
-use hollowcast::wire::{StructReader, WireError};
 use hollowcast::{Result, State};
 use rayon::prelude::*;
 

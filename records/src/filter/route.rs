@@ -1,8 +1,8 @@
 //! Reads the values at a path by offsets.
 
+use hollowcast::internal::state::scan::{ColumnField, ColumnValue, Member, Number, Scale};
+use hollowcast::internal::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, element_size};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Logical, Schema, Type};
-use hollowcast::state::scan::{ColumnField, ColumnValue, Member, Number, Scale};
-use hollowcast::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, element_size};
 
 use super::path::Path;
 

@@ -3,10 +3,11 @@
 use std::borrow::Cow;
 use std::cmp::{Ordering, Reverse};
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::state::scan::{ColumnField, Ranks};
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
-use hollowcast::state::scan::{ColumnField, Ranks};
 use hollowcast::state::{Row, Table};
-use hollowcast::wire::StructReader;
 
 use super::FilterError;
 use super::comparison::RowComparison;

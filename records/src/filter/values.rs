@@ -1,8 +1,9 @@
 //! All values of a field, for the rules of a publication. A query stops at the first one that matches.
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::{StructReader, WireError};
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use hollowcast::state::Row;
-use hollowcast::wire::{StructReader, WireError};
 
 use super::comparison::Comparison;
 use super::path::Path;

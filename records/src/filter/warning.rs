@@ -1,7 +1,9 @@
 //! Warns of filters that hold for other records than people expect.
 
 use hollowcast::State;
-use hollowcast::schema::{ApparentType, Logical, RecordType, Type, TypeIndex};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::schema::ApparentType;
+use hollowcast::schema::{Logical, RecordType, Type, TypeIndex};
 use hollowcast::state::IntervalIndex;
 
 use super::condition::terms;

@@ -46,7 +46,7 @@ pub(super) struct Entry {
 impl ChunkCache {
     /// Creates a cache in the folder for temporary files. Returns `None` if that is not writable, or would take memory.
     pub(crate) fn on_disk() -> Option<Arc<Self>> {
-        let free = hollowcast::cache::free_disk_bytes(&std::env::temp_dir())?;
+        let free = hollowcast::internal::cache::free_disk_bytes(&std::env::temp_dir())?;
         Self::with_limit(MAX_BYTES.min(free / DISK_SHARE))
     }
 

@@ -5,6 +5,7 @@ use std::{fmt, io};
 
 use hollowcast::advice::{Advice, Message, escaped};
 use hollowcast::error::{Classify, ErrorKind};
+use hollowcast::internal::prelude::*;
 
 use super::Delimiter;
 

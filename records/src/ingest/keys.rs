@@ -8,8 +8,8 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use hollowcast::internal::wire::KeyPlan;
 use hollowcast::schema::{FieldKind, Logical, Schema, Type, TypeIndex};
-use hollowcast::wire::KeyPlan;
 
 use super::chunks::{Chunk, ChunkReader};
 use super::encode::{bytes_of_base64, cell_value, misfit, plain_bits};
@@ -62,7 +62,7 @@ impl KeyParser {
         Ok(Self { fields: fields.collect() })
     }
 
-    /// Returns the bytes of a key, in the format of `hollowcast::wire::KeyPlan`.
+    /// Returns the bytes of a key, in the format of `hollowcast::internal::wire::KeyPlan`.
     pub fn parse(&self, text: &str) -> Result<Vec<u8>, InputError> {
         let mut bytes = Vec::new();
         self.append(text, &mut bytes)?;

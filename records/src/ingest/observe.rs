@@ -1,5 +1,6 @@
 //! The first pass, which collects the names and types of all values.
 
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::infer::{ObjectShape, Place, Shape};
 use hollowcast::schema::limits::NODES;
 use hollowcast::schema::{Schema, StructIndex};

@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 
 use hollowcast::Result;
-use hollowcast::wire::{KeyPlan, StructReader};
+use hollowcast::internal::wire::{KeyPlan, StructReader};
 
 use super::types::{TypeInput, default_type};
 use super::{Content, OptionsError, Records, Typed, TypedPath};

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use futures::future::{Either, select};
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
 use hollowcast::producer::{CycleOptions, CycleOutcome, DryRun, Standby};
 use hollowcast::progress::Progress;
 use hollowcast::{Error, Result};

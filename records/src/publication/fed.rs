@@ -1,6 +1,6 @@
 //! Protects datasets that a feed publishes. A version by another producer would differ from the source of the feed.
 
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
 use hollowcast::{Error, ErrorKind, Result};
 
 /// The tag that names the source of a feed.

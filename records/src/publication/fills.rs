@@ -1,6 +1,7 @@
 //! Checks the options that fill a field from a column of another name, and advises them.
 
 use hollowcast::advice::{Advice, Message};
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, Result};

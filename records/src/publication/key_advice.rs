@@ -6,8 +6,8 @@ use std::sync::Mutex;
 
 use hollowcast::advice::{Message, Term};
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::{FieldKind, Logical, Schema, StructIndex, Type};
-use hollowcast::wire::StructReader;
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::types::TypeInput;

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use hollowcast::advice::{Advice, Message};
-use hollowcast::producer::Remembered;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::unfilled::{FieldsByType, Guard, NextVersion, fields_of, refused_losses};
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::ObjectShape;
-use hollowcast::unfilled::{FieldsByType, Guard, NextVersion, fields_of, refused_losses};
 use hollowcast::{Error, Result, State};
 
 use super::error::Mismatch;

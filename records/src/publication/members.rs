@@ -4,10 +4,11 @@ use std::collections::{BTreeSet, HashMap};
 
 use hollowcast::State;
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::infer::{ObjectShape, Shape};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructIndex, Type};
 use hollowcast::state::Row;
-use hollowcast::unfilled::StoredField;
 use rayon::prelude::*;
 
 /// The fields that no record of some files has, and the members that have no field.

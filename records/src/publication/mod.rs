@@ -49,7 +49,8 @@ mod untyped_columns;
 use std::path::PathBuf;
 
 use hollowcast::advice::Message;
-use hollowcast::producer::Remembered;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::Remembered;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::InferenceError;

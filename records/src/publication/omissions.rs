@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use hollowcast::advice::{Advice, Message};
-use hollowcast::omitted::Omissions;
-use hollowcast::producer::Remembered;
+use hollowcast::internal::omitted::Omissions;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::ObjectShape;
-use hollowcast::unfilled::FieldsByType;
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::members::Differences;

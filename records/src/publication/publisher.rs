@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use hollowcast::advice::{Message, Term, Wording, command_line, escaped};
-use hollowcast::fleet::Demand;
+use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::Remembered;
 use hollowcast::producer::distributed::Driver;
-use hollowcast::producer::{ProducerBuilder, Remembered, Standby, TakeoverPolicy};
+use hollowcast::producer::{ProducerBuilder, Standby, TakeoverPolicy};
 use hollowcast::progress::Progress;
 use hollowcast::{Error, Result, State};
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hollowcast::advice::{Advice, Message};
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, ErrorKind, Result};

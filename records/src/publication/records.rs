@@ -4,16 +4,17 @@ use std::collections::HashSet;
 use std::sync::Mutex;
 
 use hollowcast::Result;
-use hollowcast::fleet::Demand;
-use hollowcast::omitted::Omissions;
-use hollowcast::producer::{
-    ChangeWriter, CycleOptions, CycleOutcome, DryRun, Producer, Remembered, Standby, Writer,
-};
+use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::omitted::Omissions;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::state::RowComparison;
+use hollowcast::internal::unfilled::FieldsByType;
+use hollowcast::internal::wire::{StructReader, key_text};
+use hollowcast::producer::{ChangeWriter, CycleOptions, CycleOutcome, DryRun, Producer, Standby, Writer};
 use hollowcast::progress::Progress;
 use hollowcast::schema::Schema;
-use hollowcast::state::{RowComparison, State, Table};
-use hollowcast::unfilled::FieldsByType;
-use hollowcast::wire::{StructReader, key_text};
+use hollowcast::state::{State, Table};
 
 use super::error::Mismatch;
 use super::omissions::VersionOmissions;

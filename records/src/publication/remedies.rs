@@ -4,8 +4,9 @@ use std::mem::discriminant;
 
 use hollowcast::Error;
 use hollowcast::advice::{Advice, Message, Term};
+use hollowcast::internal::schema::ApparentType;
 use hollowcast::producer::ProducerError;
-use hollowcast::schema::{ApparentType, Logical, Schema, TimeUnit};
+use hollowcast::schema::{Logical, Schema, TimeUnit};
 
 use super::error::Mismatch;
 use super::key_advice::better_key;

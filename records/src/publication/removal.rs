@@ -1,7 +1,9 @@
 //! The check of removed keys, with the limits that the user has set.
 
 use hollowcast::advice::Advice;
-use hollowcast::producer::{Candidate, CountChange, Finding, Limit, RemovedKeys, Scope, Validator};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::Scope;
+use hollowcast::producer::{Candidate, CountChange, Finding, Limit, RemovedKeys, Validator};
 use hollowcast::state::{State, Table};
 
 use super::{CountLimit, OfType};

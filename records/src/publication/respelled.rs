@@ -4,8 +4,9 @@ use std::sync::Mutex;
 
 use hollowcast::advice::Message;
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::{KeyPlan, StructReader};
 use hollowcast::schema::{Field, Schema, StructIndex, Type};
-use hollowcast::wire::{KeyPlan, StructReader};
 use hollowcast::{Error, ErrorKind, State};
 
 use super::remedies::{pattern_advice, usual_patterns};

@@ -4,8 +4,9 @@ use std::pin::pin;
 
 use futures::future::{Either, select};
 use hollowcast::error::without_secrets;
-use hollowcast::loader::Chain;
-use hollowcast::log::LogError;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::LogError;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, CycleOutcome, DryRun, ProducerBuilder, Standby};
 use hollowcast::{Dataset, Error, Operator, Result, Version};
 

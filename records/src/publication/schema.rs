@@ -4,6 +4,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use hollowcast::advice::{Advice, Message, Term};
+use hollowcast::internal::prelude::*;
 use hollowcast::progress::Progress;
 use hollowcast::schema::infer::{
     Inference, InferenceOptions, ObjectShape, Observed, conform_with_advice, infer_with_labels,

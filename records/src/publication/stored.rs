@@ -5,10 +5,12 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use hollowcast::advice::escaped;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::Scope;
+use hollowcast::internal::rules::Rule;
 use hollowcast::producer::{
-    Candidate, CountChange, DanglingReferences, Finding, MinimumCount, ProducerBuilder, Scope, Validator,
+    Candidate, CountChange, DanglingReferences, Finding, MinimumCount, ProducerBuilder, Validator,
 };
-use hollowcast::rules::Rule;
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
 
 use super::references::{has_references, lost_references};

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use hollowcast::cache::StateSetting;
-use hollowcast::store::SETTING_PREFIX;
+use hollowcast::internal::cache::StateSetting;
+use hollowcast::internal::store::SETTING_PREFIX;
 use serde::Deserialize;
 use toml::Value;
 

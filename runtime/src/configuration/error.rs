@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use hollowcast::error::redact;
+use hollowcast::internal::error::redact;
 
 /// An error of a configuration, with its place.
 #[derive(Debug, thiserror::Error)]

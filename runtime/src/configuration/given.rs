@@ -64,7 +64,7 @@ impl GivenSettings {
             parsed = T::deserialize(merged.clone()).map_err(|error| setting.refusal(error.message()))?;
         }
         // A program may load a configuration and then open a dataset by itself, which must not go unchecked.
-        hollowcast::signing::set_configured_defaults(self.signing_files.clone());
+        hollowcast::internal::signing::set_configured_defaults(self.signing_files.clone());
         Ok(parsed)
     }
 }

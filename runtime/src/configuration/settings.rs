@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use hollowcast::error::redact_quoted;
+use hollowcast::internal::error::redact_quoted;
 use toml::de::DeTable;
 use toml::{Table, Value};
 

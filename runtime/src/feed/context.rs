@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use hollowcast::internal::unfilled::Guard;
 use hollowcast::producer::Deltas;
-use hollowcast::unfilled::Guard;
 use hollowcast::{Dataset, State};
 use hollowcast_records::publication::{ColumnType, Reference, TypedKey};
 use tokio_util::sync::CancellationToken;

@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use hollowcast::environment::Backoff;
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
 use tokio::time::{Instant, sleep_until};
 
 use super::refusal;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use hollowcast::Schema;
+use hollowcast::internal::unfilled::{FieldsByType, fields_among};
 use hollowcast::schema::{Compatibility, Field, FieldKind, StructDefinition, StructIndex, Type};
-use hollowcast::unfilled::{FieldsByType, fields_among};
 
 /// The types and fields that a schema lacks or changes. Fields are matched by name, because a source may number them anew.
 #[derive(Debug, Default, PartialEq)]

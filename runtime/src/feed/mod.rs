@@ -28,7 +28,8 @@ use anyhow::Result;
 use hollowcast::advice::{Wording, command_line};
 use hollowcast::announce::Bus;
 use hollowcast::identity::user_and_host;
-use hollowcast::log::LogError;
+use hollowcast::internal::log::LogError;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{Memory, Producer, ProducerBuilder, Standby};
 use hollowcast::store::{StoreError, uploads_aborted};
 use hollowcast::{Dataset, ErrorKind, Schema, State};
@@ -149,7 +150,7 @@ impl Feed {
     fn standby(&self, packed_snapshots: Option<bool>) -> hollowcast::Result<Standby> {
         let producer = Producer::builder(&self.dataset, Schema::default())
             .memory(Memory::Mapped(self.state_dir.clone()))
-            .writer(format!("{}{}", hollowcast::log::liveness::FEED, user_and_host()))
+            .writer(format!("{}{}", hollowcast::internal::log::liveness::FEED, user_and_host()))
             .snapshot_every(self.snapshot_every)
             .background_snapshots(true)
             // The source decides whether an unreadable version may be replaced.

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use hollowcast::advice::Message;
 use hollowcast::environment::Backoff;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::producer::ProducerError;
-use hollowcast::unfilled::FieldsByType;
 use hollowcast::{Error, ErrorKind};
 
 const FIRST_PAUSE: Duration = Duration::from_secs(1);

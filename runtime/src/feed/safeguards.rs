@@ -2,8 +2,9 @@
 
 use futures::future::BoxFuture;
 use hollowcast::advice::Wording;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::{FieldsByType, Loss, NextVersion, filled_fields, refused_losses};
 use hollowcast::producer::ProducerBuilder;
-use hollowcast::unfilled::{FieldsByType, Loss, NextVersion, filled_fields, refused_losses};
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
 use hollowcast_records::publication::{Checks, Rules, fed_by, obey_stored_rules};
 

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures::stream::BoxStream;
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::producer::{ChangeWriter, Writer};
-use hollowcast::unfilled::FieldsByType;
 use hollowcast::{Schema, State};
 
 /// A source that can copy all its records, and stream the changes after a position.

@@ -8,7 +8,7 @@ use axum::Router;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use prometheus::TEXT_FORMAT;
 use serde::Deserialize;
 use tokio_util::sync::CancellationToken;

@@ -2,8 +2,10 @@
 
 use std::time::{Duration, SystemTime};
 
-use hollowcast::log::liveness::SourceState;
-use hollowcast::{Dataset, tasks};
+use hollowcast::Dataset;
+use hollowcast::internal::log::liveness::SourceState;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::tasks;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 

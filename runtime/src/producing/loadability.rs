@@ -6,8 +6,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::tasks::log_fields::with_version;
-use hollowcast::{Dataset, ErrorKind, Version, tasks};
+use hollowcast::internal::tasks;
+use hollowcast::internal::tasks::log_fields::with_version;
+use hollowcast::{Dataset, ErrorKind, Version};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 

@@ -2,7 +2,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use hollowcast::log::liveness::heartbeat_failures;
+use hollowcast::internal::log::liveness::heartbeat_failures;
 use hollowcast::producer::{
     CycleEvent, CycleListener, CycleOutcome, CycleStage, CycleStep, Producer, PublishedBytes,
 };
@@ -236,7 +236,7 @@ fn now() -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use hollowcast::cache::CacheError;
+    use hollowcast::internal::cache::CacheError;
     use hollowcast::producer::{Memory, ProducerError};
     use hollowcast::{Schema, Store, Version};
 

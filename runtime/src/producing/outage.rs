@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hollowcast::Dataset;
 use hollowcast::environment::{Backoff, Environment};
+use hollowcast::internal::prelude::*;
 
 /// The first pause after an error.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);

@@ -4,7 +4,8 @@
 //! does not get ready between two failed attempts.
 
 use hollowcast::advice::{Wording, command_line};
-use hollowcast::producer::StandbyListener;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::StandbyListener;
 use hollowcast::{Dataset, Error};
 use parking_lot::Mutex;
 use tokio_util::task::AbortOnDropHandle;

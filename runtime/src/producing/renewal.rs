@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use hollowcast::identity::user_and_host;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::tasks;
 use hollowcast::signing::Signer;
-use hollowcast::{Dataset, Result, tasks};
+use hollowcast::{Dataset, Result};
 use tokio_util::task::AbortOnDropHandle;
 
 /// The age at which a signature is renewed.

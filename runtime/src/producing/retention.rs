@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::identity::user_and_host;
-use hollowcast::{Dataset, Result, Retention, RetentionPolicy, tasks};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::tasks;
+use hollowcast::{Dataset, Result, Retention, RetentionPolicy};
 use humantime_serde::Serde;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};

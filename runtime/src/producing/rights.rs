@@ -2,9 +2,12 @@
 
 use std::sync::Arc;
 
+use hollowcast::Dataset;
 use hollowcast::identifiers::Attempt;
-use hollowcast::store::{ObjectKind, ObjectName, StoreError};
-use hollowcast::{Dataset, tasks};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::{ObjectKind, ObjectName};
+use hollowcast::internal::tasks;
+use hollowcast::store::StoreError;
 use parking_lot::Mutex;
 use tokio_util::task::AbortOnDropHandle;
 

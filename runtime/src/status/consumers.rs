@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use hollowcast::fleet::{Fleet, Standing, Stuck, some_names};
-use hollowcast::log::{EntryKind, LogEntry};
+use hollowcast::fleet::{Fleet, Standing, Stuck};
+use hollowcast::internal::fleet::some_names;
+use hollowcast::internal::log::{EntryKind, LogEntry};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Result, Version};
 
 use super::{Diagnosis, Severity, age, time_text};

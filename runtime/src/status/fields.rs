@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use hollowcast::fleet::Fleet;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
 use hollowcast::{Dataset, Result};
 use hollowcast_records::internal::describe::fields::VersionFields;
 

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use hollowcast::advice::escaped;
-use hollowcast::error::redact;
+use hollowcast::internal::error::redact;
 use serde::Serialize;
 
 use super::Diagnosis;

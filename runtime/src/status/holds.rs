@@ -4,7 +4,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use hollowcast::log::{HoldReason, LogEntry, Lookback};
+use hollowcast::internal::log::{HoldReason, LogEntry, Lookback};
 use hollowcast::rollout::{Rollout, RolloutState, Status, Verdict};
 use hollowcast::{Dataset, Result};
 use hollowcast_records::internal::describe::holds::{DEFAULT_RING, held_elsewhere, held_text};

@@ -1,7 +1,8 @@
 //! Mirrors that do not follow their source.
 
-use hollowcast::log::TailObject;
-use hollowcast::mirror::{MirrorRole, MirrorStatus, divergence};
+use hollowcast::internal::log::TailObject;
+use hollowcast::internal::mirror::{MirrorRole, MirrorStatus, divergence};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Dataset, Error, ErrorKind, Result};
 use hollowcast_records::internal::shell::quoted;
 use tokio::time::Instant;

@@ -17,9 +17,10 @@ use std::fmt::Display;
 use std::time::{Duration, SystemTime};
 
 use hollowcast::fleet::Fleet;
-use hollowcast::format::Manifest;
-use hollowcast::loader::Chain;
-use hollowcast::log::{LogEntry, PublishOutcome};
+use hollowcast::internal::format::Manifest;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::{LogEntry, PublishOutcome};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Dataset, Error, ErrorKind, Result};
 use tokio::time::{Instant, timeout_at};
 

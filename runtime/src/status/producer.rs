@@ -1,10 +1,11 @@
 //! Reasons why a change has not become a version.
 
 use hollowcast::advice::escaped;
-use hollowcast::loader::Chain;
-use hollowcast::log::LogEntry;
-use hollowcast::log::liveness::{HEARTBEAT_TIMEOUT, Heartbeat, ProcessIdentity, SourceState};
-use hollowcast::{Dataset, Result, rules};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::log::liveness::{HEARTBEAT_TIMEOUT, Heartbeat, ProcessIdentity, SourceState};
+use hollowcast::internal::rules;
+use hollowcast::{Dataset, Result};
 
 use super::Severity::{Damage, Problem};
 use super::{Diagnosis, age, age_text, is_damage};

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use hollowcast::log::{FailureCause, LogEntry, PublishFailure, PublishOutcome, Refusal};
+use hollowcast::internal::log::{FailureCause, LogEntry, PublishFailure, PublishOutcome, Refusal};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Dataset, Result};
 use hollowcast_records::internal::describe::authors::author_text;
 

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use hollowcast::log::LogEntry;
-use hollowcast::retention::{Backlog, ShortHistory};
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::retention::{Backlog, ShortHistory};
 use hollowcast::{Dataset, Result, RetentionPolicy};
 use hollowcast_records::internal::describe::holds::{DEFAULT_RING, held_elsewhere, reason_text};
 

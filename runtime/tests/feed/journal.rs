@@ -8,6 +8,7 @@ use anyhow::Result;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
 use hollowcast::dynamic::RecordBuilder;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{ChangeWriter, Memory, Standby, Writer};
 use hollowcast::schema::{DeclaredType, MemberDeclaration, SchemaDeclaration};
 use hollowcast::{Dataset, Error, ErrorKind, Producer, Schema, State};

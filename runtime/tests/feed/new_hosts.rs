@@ -1,5 +1,6 @@
 //! The check whether a new host could load the served version.
 
+use hollowcast::internal::prelude::*;
 use hollowcast_runtime::producing::{ProducerMetrics, loadability};
 use tokio::time::sleep;
 

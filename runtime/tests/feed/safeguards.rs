@@ -1,8 +1,9 @@
 //! A feed with the safeguards of the producer service.
 
-use hollowcast::omitted::Omissions;
+use hollowcast::internal::omitted::Omissions;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::tools::Refusal;
-use hollowcast::unfilled::FieldsByType;
 
 use super::*;
 use crate::journal::INVALID_PRICE;

@@ -6,7 +6,8 @@ use std::time::SystemTime;
 
 use futures::future::BoxFuture;
 use hollowcast::environment::{Clock, SystemClock};
-use hollowcast::signing::{self, Signer, key_pair};
+use hollowcast::internal::signing::key_pair;
+use hollowcast::signing::{self, Signer};
 
 use super::*;
 

@@ -6,8 +6,8 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use hollowcast::reload::Reloadable;
-use hollowcast::tasks;
+use hollowcast::internal::reload::Reloadable;
+use hollowcast::internal::tasks;
 use prometheus::GaugeVec;
 
 use crate::configuration::ConfigurationError;

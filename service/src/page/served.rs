@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
 use hollowcast_records::internal::describe::holds::{DEFAULT_RING, author_of, reason_text};
 use hollowcast_runtime::status::Consumers;
 use maud::{Markup, html};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use hollowcast::Version;
-use hollowcast::rules::{TAG, is_unchecked};
+use hollowcast::internal::rules::{TAG, is_unchecked};
 use hollowcast_runtime::status::Diagnosis;
 use maud::{Markup, html};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use hollowcast::format::MAX_LINKS;
+use hollowcast::internal::format::MAX_LINKS;
 use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, Part, Result};
 use hollowcast_records::ingest::{Delimiter, Duplicates, Encoding, Format, TextOptions};

@@ -24,10 +24,12 @@ use std::time::Duration;
 
 use hollowcast::announce::Bus;
 use hollowcast::identity::user_and_host;
-use hollowcast::log::LogError;
-use hollowcast::producer::{DEFAULT_SNAPSHOT_EVERY, Memory, Producer, Standby, StandbyListener};
+use hollowcast::internal::log::LogError;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::StandbyListener;
+use hollowcast::internal::tasks;
+use hollowcast::producer::{DEFAULT_SNAPSHOT_EVERY, Memory, Producer, Standby};
 use hollowcast::store::{StoreError, uploads_aborted};
-use hollowcast::tasks;
 use hollowcast::{Dataset, ErrorKind, Result, Schema};
 use hollowcast_records::publication::Publisher;
 use hollowcast_runtime::bus_metric;
@@ -84,7 +86,7 @@ pub async fn produce(configuration: ProducerConfiguration, bus: Option<Arc<dyn B
 
 /// The name of this instance in the log.
 fn writer() -> String {
-    format!("{}{}", hollowcast::log::liveness::PRODUCER_SERVICE, user_and_host())
+    format!("{}{}", hollowcast::internal::log::liveness::PRODUCER_SERVICE, user_and_host())
 }
 
 impl ProducerService {

@@ -7,7 +7,8 @@
 use std::collections::BTreeSet;
 
 use hollowcast::Error;
-use hollowcast::producer::{ProducerError, Remembered};
+use hollowcast::internal::producer::Remembered;
+use hollowcast::producer::ProducerError;
 use hollowcast::schema::infer::InferenceError;
 use hollowcast_records::ingest::InputError;
 

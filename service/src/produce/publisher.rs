@@ -1,6 +1,7 @@
 //! Publishes what the source has.
 
-use hollowcast::fleet::Demand;
+use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, CycleOutcome, Producer, ProducerError};
 use hollowcast::{Error, ErrorKind};
 use hollowcast_records::ingest::InputError;

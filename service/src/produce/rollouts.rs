@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use hollowcast::announce::Bus;
+use hollowcast::internal::tasks;
+use hollowcast::internal::tasks::log_fields::with_version;
 use hollowcast::rollout::{Controller, Rollout, RolloutState};
-use hollowcast::tasks::log_fields::with_version;
-use hollowcast::{Dataset, ErrorKind, Operator, tasks};
+use hollowcast::{Dataset, ErrorKind, Operator};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 

@@ -2,9 +2,11 @@
 
 use std::time::{Duration, SystemTime};
 
-use hollowcast::log::LogEntry;
-use hollowcast::producer::{Producer, Standby, StandbyListener};
-use hollowcast::tasks::log_fields::with_version;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::StandbyListener;
+use hollowcast::internal::tasks::log_fields::with_version;
+use hollowcast::producer::{Producer, Standby};
 use hollowcast::{Error, ErrorKind};
 use hollowcast_runtime::log::log_message;
 use hollowcast_runtime::producing::condition::Condition;

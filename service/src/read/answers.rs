@@ -135,8 +135,8 @@ pub struct ChangeCounts {
     pub changed: u64,
 }
 
-impl From<hollowcast::format::sections::changes::ChangeCounts> for ChangeCounts {
-    fn from(counts: hollowcast::format::sections::changes::ChangeCounts) -> Self {
+impl From<hollowcast::internal::format::sections::changes::ChangeCounts> for ChangeCounts {
+    fn from(counts: hollowcast::internal::format::sections::changes::ChangeCounts) -> Self {
         Self { added: counts.added, removed: counts.removed, changed: counts.changed }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{Row, State};
 use hollowcast::tools::json::{FieldComparison, FieldDifference};
 use hollowcast::tools::{Comparison, RecordPair};

@@ -12,9 +12,10 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use std::time::{Instant, SystemTime};
 
 use arc_swap::{ArcSwapOption, Guard};
-use hollowcast::announce::BusStatus;
 use hollowcast::consumer::{Memory, Packing};
-use hollowcast::loader::VersionLoader;
+use hollowcast::internal::announce::BusStatus;
+use hollowcast::internal::loader::VersionLoader;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::TypeFilter;
 use hollowcast::signing::Signed;
 use hollowcast::{Consumer, Dataset, State};

@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use hollowcast::Version;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Schema, TypeFilter};
 use hollowcast::tools::{Changes, History, HistoryEntry, HistoryOptions, RecordChange as Found};
 use hollowcast_records::Field;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hollowcast::log::{self, LogEntry, Target};
+use hollowcast::internal::log::{self, LogEntry, Target};
 
 use super::answers::{Event, EventKind, Hold, HoldReason, Rollout, Time};
 

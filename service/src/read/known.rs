@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use hollowcast::format::{Manifest, ManifestReference};
 use hollowcast::identifiers::{Epoch, Sequence};
-use hollowcast::log::{Bases, EntryKind, LogEntry};
+use hollowcast::internal::format::{Manifest, ManifestReference};
+use hollowcast::internal::log::{Bases, EntryKind, LogEntry};
 use hollowcast::signing::{CheckedEntry, Signed};
 use hollowcast::tools;
 

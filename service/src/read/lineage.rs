@@ -6,9 +6,9 @@
 
 use std::collections::VecDeque;
 
-use hollowcast::format::ManifestReference;
 use hollowcast::identifiers::Nonce;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::format::ManifestReference;
+use hollowcast::internal::log::LogEntry;
 
 /// The number of manifests that are remembered. That is enough for all versions of a dataset that can be in memory.
 const REMEMBERED: usize = 16;

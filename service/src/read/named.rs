@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
-use hollowcast::format::ManifestReference;
-use hollowcast::loader::{Chain, VersionName};
+use hollowcast::internal::format::ManifestReference;
+use hollowcast::internal::loader::{Chain, VersionName};
 use hollowcast::{Dataset, ErrorKind, Version};
 use serde::Deserialize;
 use utoipa::openapi::schema::{ObjectBuilder, SchemaType};

@@ -4,8 +4,8 @@ use std::ops::RangeBounds;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use hollowcast::format::ManifestReference;
-use hollowcast::tasks;
+use hollowcast::internal::format::ManifestReference;
+use hollowcast::internal::tasks;
 use tokio::sync::OnceCell;
 
 use super::prepared::Prepared;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hollowcast::consumer::ConsumerSettings;
+use hollowcast::internal::consumer::ConsumerSettings;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 

@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use futures::{StreamExt, TryStreamExt, stream};
 use hollowcast::identifiers::Sequence;
-use hollowcast::loader::VersionLoader;
-use hollowcast::log::LogEntry;
-use hollowcast::rules::{self, Revision};
-use hollowcast::{Consumer, ErrorKind, signing, tools};
+use hollowcast::internal::loader::VersionLoader;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::rules::{self, Revision};
+use hollowcast::{Consumer, ErrorKind, tools};
 use tokio::sync::Notify;
 
 use super::answers::{Event, Hold, Refusal, Rollout, VersionSummary};
@@ -94,8 +95,13 @@ impl Past {
 
     /// Reads the entries above `known` and up to `newest`.
     async fn read_entries(&self, known: Option<Sequence>, newest: &LogEntry) -> hollowcast::Result<()> {
-        let entries =
-            signing::entries_between(self.loader.dataset(), known, newest.sequence, ENTRIES).await?;
+        let entries = hollowcast::internal::signing::entries_between(
+            self.loader.dataset(),
+            known,
+            newest.sequence,
+            ENTRIES,
+        )
+        .await?;
         let has_gap = known.is_none() || entries.len() == ENTRIES;
         // Each change of the rules has an entry, so they cost no request otherwise.
         let has_all = known.is_some_and(|known| newest.sequence.0 - known.0 == entries.len() as u64);

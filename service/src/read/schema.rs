@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use hollowcast::State;
 use hollowcast::identifiers::ContentHash;
+use hollowcast::internal::tasks;
+use hollowcast::internal::tasks::log_fields::with_version;
 use hollowcast::schema::{
     Field, FieldKind, RecordType, Schema, StructDefinition, StructIndex, Type, TypeIndex,
 };
 use hollowcast::state::Table;
-use hollowcast::tasks;
-use hollowcast::tasks::log_fields::with_version;
 use hollowcast::tools::TypeStats;
 use hollowcast_records::internal::describe::fields::type_text;
 

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{Row, Table};
 use hollowcast_records::filter::{Condition, Operator, Query, Selection, conditions_and_words};
 use hollowcast_records::internal::address_fields;

@@ -1,5 +1,6 @@
 //! The order of records by key, which the tables do not have.
 
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{Row, Table};
 use hollowcast_records::sort_key;
 use rayon::prelude::*;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use hollowcast::Version;
 use hollowcast::identifiers::Nonce;
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
 
 use super::Followed;
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use axum::http::HeaderValue;
+use hollowcast::internal::prelude::*;
 use hollowcast::state::Row;
 use serde_json::value::RawValue;
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use axum::extract::{FromRef, FromRequestParts};
 use axum::http::request::Parts;
-use hollowcast::loader::VersionName;
+use hollowcast::internal::loader::VersionName;
 use tokio::sync::broadcast;
 
 use super::answers::{DatasetStatus, Event, Refreshed};

@@ -1,8 +1,8 @@
 //! Words that people search for.
 
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
+use hollowcast::internal::wire::{MAX_NESTING, StructReader};
 use hollowcast::schema::{Schema, StructIndex, Type};
-use hollowcast::wire::{MAX_NESTING, StructReader};
 
 use super::ReadError;
 

@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hollowcast::log::HoldReason;
+use hollowcast::internal::log::HoldReason;
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::{Decision, RolloutState, Step, Verdict, ring_label};
 use hollowcast::{Dataset, Result};
 use prometheus::{GaugeVec, IntCounterVec};

@@ -14,7 +14,7 @@ use axum::Router;
 use axum::extract::{ConnectInfo, MatchedPath, Request};
 use axum::middleware::{Next, from_fn};
 use axum::response::Response;
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use percent_encoding::percent_decode_str;
 use prometheus::IntCounter;
 use rustix::fs::{Mode, OFlags};

@@ -7,8 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::consumer::{Refresh, RefreshListener};
-use hollowcast::tasks::log_fields::with_version;
-use hollowcast::{Dataset, Error, tasks};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::tasks;
+use hollowcast::internal::tasks::log_fields::with_version;
+use hollowcast::{Dataset, Error};
 use hollowcast_runtime::producing::Outage;
 use prometheus::{IntCounter, IntCounterVec};
 use tokio::sync::watch;

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use hollowcast::state::DeclaredIndex;
+use hollowcast::internal::state::DeclaredIndex;
 use serde::Deserialize;
 
 use crate::configuration::ConfigurationError;

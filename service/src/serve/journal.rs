@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hollowcast::consumer::{Refresh, RefreshListener};
-use hollowcast::tasks::log_fields::{with_dataset, with_version};
+use hollowcast::internal::tasks::log_fields::{with_dataset, with_version};
 use hollowcast::{Dataset, Error};
 use tokio_util::sync::CancellationToken;
 

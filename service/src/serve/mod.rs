@@ -83,7 +83,7 @@ pub async fn answer(
     // The service leaves at once, so that it is no death if it is killed while requests end.
     let left = async {
         shutdown.cancelled().await;
-        tokio::join!(hollowcast::fleet::leave_starting(), datasets.leave());
+        tokio::join!(hollowcast::internal::fleet::leave_starting(), datasets.leave());
         Ok(())
     };
     let answered = Box::pin(front::answer(server, &datasets, settings, metrics, &shutdown));

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hollowcast::Part;
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::check_ring_name;
 use hollowcast::schema::TypeFilter;
 use humantime_serde::Serde;

@@ -8,6 +8,8 @@ use super::{ConsumerBuilder, Objection};
 use crate::record::Record;
 use crate::record::private::{Description, Mapped, Source};
 use crate::schema::Logical;
+use crate::state::dynamic::DynamicRows;
+use crate::state::packed::PackedRow;
 use crate::state::{IndexDefinition, NameListener, State};
 
 impl ConsumerBuilder {

@@ -85,30 +85,6 @@ pub(super) struct Storage {
 }
 
 impl ConsumerBuilder {
-    /// Applies the settings of a front end.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn settings(mut self, given: ConsumerSettings) -> Self {
-        self.poll = given.poll_options().or(self.poll);
-        self.identity.name = given.name.unwrap_or(self.identity.name);
-        self.ring = given.ring.or(self.ring);
-        self.host = given.host.or(self.host);
-        self.memory = given.memory.or(self.memory);
-        self.packed = given.packed.or(self.packed);
-        self.types = given.types.map_or(self.types, TypeFilter::only);
-        self.part = given.part.or(self.part);
-        self.pinned = given.pinned.or(self.pinned);
-        self.wait = given.wait.map_or(self.wait, Wait::AtMost);
-        self.pace = given.pace.unwrap_or(self.pace);
-        self.report_interval = given.report_interval.unwrap_or(self.report_interval);
-        self.variables.extend(given.variables);
-        given.indexes.into_iter().fold(self, |builder, index| match index {
-            DeclaredIndex::Ordinary(index) => builder.index(index),
-            DeclaredIndex::IgnoringCase(index) => builder.index_ignoring_case(index),
-            DeclaredIndex::Intervals(index) => builder.interval_index(index),
-        })
-    }
-
     /// Reads the ring, the host and the other settings. What the builder was given prevails.
     pub(super) fn resolve(&mut self) -> Result<Resolved> {
         let variable = |name: &str| {
@@ -142,5 +118,35 @@ impl ConsumerBuilder {
     pub(super) fn name_host(&mut self, directory: Option<&StateDirectory>) {
         self.identity.host = self.host.take().unwrap_or_else(|| default_host(host(), directory));
         self.identity.place = Place::of(self.dataset.name(), &self.identity.host);
+    }
+}
+
+/// Methods of [`ConsumerBuilder`] that only Hollowcast's own crates use.
+pub trait ApplySettings {
+    /// Applies the settings of a front end.
+    #[must_use]
+    fn settings(self, given: ConsumerSettings) -> Self;
+}
+
+impl ApplySettings for ConsumerBuilder {
+    fn settings(mut self, given: ConsumerSettings) -> Self {
+        self.poll = given.poll_options().or(self.poll);
+        self.identity.name = given.name.unwrap_or(self.identity.name);
+        self.ring = given.ring.or(self.ring);
+        self.host = given.host.or(self.host);
+        self.memory = given.memory.or(self.memory);
+        self.packed = given.packed.or(self.packed);
+        self.types = given.types.map_or(self.types, TypeFilter::only);
+        self.part = given.part.or(self.part);
+        self.pinned = given.pinned.or(self.pinned);
+        self.wait = given.wait.map_or(self.wait, Wait::AtMost);
+        self.pace = given.pace.unwrap_or(self.pace);
+        self.report_interval = given.report_interval.unwrap_or(self.report_interval);
+        self.variables.extend(given.variables);
+        given.indexes.into_iter().fold(self, |builder, index| match index {
+            DeclaredIndex::Ordinary(index) => builder.index(index),
+            DeclaredIndex::IgnoringCase(index) => builder.index_ignoring_case(index),
+            DeclaredIndex::Intervals(index) => builder.interval_index(index),
+        })
     }
 }

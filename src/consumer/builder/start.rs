@@ -30,6 +30,7 @@ use crate::loader::{Purger, RowPolicy, VersionLoader};
 use crate::log::{LogError, check_ring_name};
 use crate::part::Part;
 use crate::state::Indexer;
+use crate::store::dataset::DatasetInternals;
 use crate::{tasks, workers};
 
 /// The pause after the first failed refresh. Most failures are short.

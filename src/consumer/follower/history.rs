@@ -16,6 +16,7 @@ use crate::loader::{Chain, Loaded};
 use crate::log::LogEntry;
 use crate::log::position::LogPosition;
 use crate::store::ObjectName;
+use crate::store::objects::DatasetObjects;
 
 /// How long the last followed entry must be missing until the log counts as restored. A replica of a bucket may show it late.
 const MISSING: Duration = Duration::from_secs(10);

@@ -6,6 +6,7 @@ use super::Follower;
 use crate::cache::ServedState;
 use crate::identifiers::DatasetId;
 use crate::log::{LogEntry, Reached, TailObject};
+use crate::store::dataset::DatasetInternals;
 use crate::workers;
 
 /// A promotion skips at least this many entries, and leaves the tail object behind.

@@ -12,6 +12,7 @@ use crate::error::Result;
 use crate::format::ManifestReference;
 use crate::loader::{Loaded, Moved, RouteFailure};
 use crate::log::LogEntry;
+use crate::state::internals::StateInternals;
 use crate::state::{IndexError, State};
 use crate::workers;
 

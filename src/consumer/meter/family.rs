@@ -3,7 +3,6 @@
 use std::collections::HashSet;
 
 /// A metric with its samples.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq)]
 pub struct Family {
     /// The name of the metric.
@@ -17,7 +16,6 @@ pub struct Family {
 }
 
 /// The value of one series.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sample {
     /// The name of its family; in a histogram, with the ending `_bucket`, `_sum` or `_count`.

@@ -13,6 +13,6 @@ mod tests;
 mod writer;
 
 pub use finished::FinishedBlob;
-pub use range_cut::RangeCut;
+pub(crate) use range_cut::RangeCut;
 pub(crate) use staged::StagedSection;
 pub use writer::{BlobWriter, BlobWriterOptions, Compression};

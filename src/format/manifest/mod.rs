@@ -168,7 +168,6 @@ pub(crate) fn ensure_storable(what: &str, text: &str) -> Result<(), FormatError>
 
 impl Manifest {
     /// The tag that lists the fields which the version does not fill. The state lacks it.
-    #[doc(hidden)]
     pub const UNWRITTEN_TAG: &'static str = "hollowcast.unwritten";
 
     /// The tag that marks a version whose producer has declared its fields, as those in Go and Java do.
@@ -189,7 +188,6 @@ impl Manifest {
     }
 
     /// Returns the tags to show in a list of versions.
-    #[doc(hidden)]
     #[must_use]
     pub fn listed_tags(&self) -> Tags {
         let mut tags = self.tags.clone();

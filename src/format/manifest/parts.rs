@@ -45,7 +45,6 @@ impl PartSums {
     }
 
     /// Warns if `version` allows only `count` parts, which are fewer than these.
-    #[doc(hidden)]
     #[must_use]
     pub fn warning_of_fewer(&self, version: Version, count: u32) -> Option<String> {
         let (allowed, who) = match count {

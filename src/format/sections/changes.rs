@@ -12,7 +12,7 @@ const REMOVED: u16 = 3;
 
 /// A record that was added or changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Written<R> {
+pub(crate) struct Written<R> {
     /// Key hash of the record.
     pub hash: KeyHash,
     /// True if the version that the change is applied to has no record with this hash.
@@ -23,7 +23,7 @@ pub struct Written<R> {
 
 /// The changes of a type. Both lists are in strictly ascending order of hashes, and no hash is in both.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change<R> {
+pub(crate) struct Change<R> {
     /// Added and changed records.
     pub written: Vec<Written<R>>,
     /// Key hashes of removed records.
@@ -37,15 +37,9 @@ impl<R> Default for Change<R> {
 }
 
 impl<R> Change<R> {
-    /// Tells whether there are no changes.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.written.is_empty() && self.removed.is_empty()
-    }
-
     /// Counts the added, removed and changed records.
     #[must_use]
-    pub fn counts(&self) -> ChangeCounts {
+    pub(crate) fn counts(&self) -> ChangeCounts {
         let added = self.written.iter().filter(|written| written.added).count() as u64;
         ChangeCounts { added, removed: self.removed.len() as u64, changed: self.written.len() as u64 - added }
     }
@@ -68,7 +62,7 @@ pub struct ChangeCounts {
 ///
 /// # Panics
 /// If hashes are not in strictly ascending order.
-pub fn write_changes(
+pub(crate) fn write_changes(
     width: RowWidth,
     written: impl ExactSizeIterator<Item = KeyHash> + Clone,
     is_added: impl Fn(usize) -> bool,

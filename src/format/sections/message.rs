@@ -9,7 +9,7 @@ use crate::segment::{Words, short_lived_bytes};
 use crate::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, relocated_pointer};
 
 /// Maximum number of words in the message of a section: pointers reach 2^29 words.
-pub const SECTION_WORDS_MAX: usize = 1 << 29;
+pub(crate) const SECTION_WORDS_MAX: usize = 1 << 29;
 /// Maximum number of elements or words in a list pointer.
 const LIST_COUNT_MAX: u64 = (1 << 29) - 1;
 

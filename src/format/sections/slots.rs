@@ -10,14 +10,14 @@ use crate::segment::Words;
 const BITS: u16 = 0;
 
 /// Writes `Slots { bits @0 :List(UInt64); }` with two bits for each slot, the lowest first.
-pub fn write_slots(bits: impl ExactSizeIterator<Item = u64>) -> Result<Words, SectionError> {
+pub(crate) fn write_slots(bits: impl ExactSizeIterator<Item = u64>) -> Result<Words, SectionError> {
     let mut section = SectionBuilder::new(&[], 1, bits.len());
     section.u64_list(BITS, bits)?;
     Ok(section.finish())
 }
 
 /// Returns the bits of `slots` slots. `words` is the message of the section.
-pub fn slots_bits(words: &[u64], slots: u64) -> Result<&[u64], SectionError> {
+pub(crate) fn slots_bits(words: &[u64], slots: u64) -> Result<&[u64], SectionError> {
     let bits = SectionReader::new(words)?.u64_list(BITS)?.words;
     let expected = (2 * slots).div_ceil(64);
     if bits.len() as u64 != expected {

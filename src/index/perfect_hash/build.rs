@@ -24,7 +24,7 @@ impl PerfectHash {
     /// Builds a perfect hash of `hashes`, which must be distinct. Their order does not matter.
     ///
     /// Takes up to 0.4 µs and 20 bytes of memory a key.
-    pub fn build(hashes: &[u64]) -> Result<Self, BuildError> {
+    pub(crate) fn build(hashes: &[u64]) -> Result<Self, BuildError> {
         let keys = u32::try_from(hashes.len())
             .ok()
             .filter(|&keys| keys <= MAXIMUM_KEYS)
@@ -45,7 +45,6 @@ impl PerfectHash {
 }
 
 /// An error while building a perfect hash.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum BuildError {
     #[error("two keys have the hash {hash:016x}; use another key seed")]

@@ -13,7 +13,7 @@ const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
 
 /// A perfect hash that owns its pilots.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PerfectHash {
+pub(crate) struct PerfectHash {
     pub(super) constant: u64,
     pub(super) slots: u32,
     pub(super) pilots: Vec<u8>,
@@ -22,25 +22,25 @@ pub struct PerfectHash {
 impl PerfectHash {
     /// Returns the constant with which all hashes are mixed.
     #[must_use]
-    pub fn constant(&self) -> u64 {
+    pub(crate) fn constant(&self) -> u64 {
         self.constant
     }
 
     /// Returns the number of slots.
     #[must_use]
-    pub fn slots(&self) -> u32 {
+    pub(crate) fn slots(&self) -> u32 {
         self.slots
     }
 
     /// Returns the pilots, one byte for each bucket.
     #[must_use]
-    pub fn pilots(&self) -> &[u8] {
+    pub(crate) fn pilots(&self) -> &[u8] {
         &self.pilots
     }
 
     /// Borrows the perfect hash for evaluation.
     #[must_use]
-    pub fn function(&self) -> PerfectHashRef<'_> {
+    pub(crate) fn function(&self) -> PerfectHashRef<'_> {
         PerfectHashRef { constant: self.constant, slots: self.slots, pilots: &self.pilots }
     }
 }
@@ -120,7 +120,6 @@ fn reduce(bits: u64, n: u32) -> u32 {
 }
 
 /// An error in the parts of a stored perfect hash.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum FunctionError {
     #[error("expected at most {limit} slots, found {found}")]

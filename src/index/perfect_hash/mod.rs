@@ -48,5 +48,6 @@ mod placement;
 #[cfg(test)]
 mod tests;
 
-pub use build::BuildError;
-pub use function::{FunctionError, PerfectHash, PerfectHashRef};
+pub(crate) use build::BuildError;
+pub(crate) use function::PerfectHash;
+pub use function::PerfectHashRef;

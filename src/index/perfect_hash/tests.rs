@@ -2,7 +2,7 @@ use proptest::prelude::*;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::build::{CONSTANTS, MAXIMUM_KEYS};
-use super::function::{MAXIMUM_SLOTS, bucket_of, mix, pilots_for, slots_for};
+use super::function::{FunctionError, MAXIMUM_SLOTS, bucket_of, mix, pilots_for, slots_for};
 use super::*;
 use crate::environment::{Random, SeededRandom};
 use crate::error::{Classify, ErrorKind};

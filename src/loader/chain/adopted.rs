@@ -9,6 +9,7 @@ use crate::identifiers::Version;
 use crate::log::signature::Annex;
 use crate::log::{SnapshotReference, TailObject};
 use crate::store::ObjectName;
+use crate::store::objects::DatasetObjects;
 
 impl Chain {
     /// Returns the first signed version, if this is a mirror that has left out the older ones.

@@ -8,6 +8,7 @@ use super::taken_back::unless_lost;
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::ManifestReference;
 use crate::loader::plan::plan;
+use crate::store::objects::DatasetObjects;
 use crate::store::{ObjectName, REQUESTS};
 
 impl Chain {

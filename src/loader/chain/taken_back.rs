@@ -224,14 +224,12 @@ pub(super) fn unless_lost<T>(result: Result<T>) -> Result<Option<T>> {
 
 impl Chain {
     /// Tells whether `version` was taken back, or has the records of one of the 16 rollouts before it that was.
-    #[doc(hidden)]
     #[must_use]
     pub fn taken_back(&self, version: Version) -> BoxFuture<'_, Result<Option<TakenBack>>> {
         async move { RolloutHistory::new(self).taken_back(version).await }.boxed()
     }
 
     /// Returns those of `versions` that were taken back themselves. Costs a request for each of their rollouts.
-    #[doc(hidden)]
     #[must_use]
     pub fn taken_back_among(
         &self,
@@ -254,7 +252,6 @@ impl Chain {
     /// Resolves the name of a version that consumers are to get. A time and `latest` must not name one that was
     /// taken back, and `previous` must not lead past a pin, because their author may not know which version they
     /// stand for.
-    #[doc(hidden)]
     pub async fn resolve_for_consumers(&self, name: VersionName) -> Result<Version> {
         let version = self.resolve(name).await?;
         if name == VersionName::Previous {

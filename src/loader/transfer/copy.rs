@@ -16,6 +16,7 @@ use super::upload::{AbortOnDrop, PartsError};
 use super::{RemoteBlob, Requests, SectionSink, TransferError, TransferOptions};
 use crate::format::{BlobReference, SectionEntry};
 use crate::progress::Progress;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, aborts};
 use crate::workers;
 

@@ -20,6 +20,7 @@ use super::range::{Piece, Pieces, fetch_range};
 use super::{Requests, SectionSink};
 use crate::format::{BlobHeader, BlobReference, PREAMBLE_LENGTH, SectionEntry, head_length, known_digest};
 use crate::segment::short_lived_bytes;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectName};
 use crate::workers;
 

@@ -7,6 +7,7 @@ use crate::digest::{Digest, annex_of};
 use crate::format::{MAX_MANIFEST_LENGTH, Manifest, ManifestReference, check_digest, known_digest};
 use crate::identifiers::ContentHash;
 use crate::store::Dataset;
+use crate::store::objects::DatasetObjects;
 
 /// Stores a manifest. Returns the reference for the log entry.
 ///

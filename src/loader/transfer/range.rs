@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 
 use super::error::TransferError;
 use crate::segment::map_zeros;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectName};
 
 /// The size of a buffer: one huge page.

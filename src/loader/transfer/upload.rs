@@ -13,6 +13,9 @@ use super::error::TransferError;
 use super::plan::{part_length, ranges};
 use crate::format::{BlobReference, FinishedBlob};
 use crate::progress::Progress;
+use crate::store::dataset::DatasetInternals;
+use crate::store::error::NewStoreError;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, Failure, ObjectName, StoreError, aborts};
 use crate::workers;
 

@@ -84,11 +84,15 @@ impl fmt::Display for Rollout {
     }
 }
 
-impl RolloutState {
+/// Methods of [`RolloutState`] that only Hollowcast's own crates use.
+pub trait RolloutStateText {
     /// Returns the word for people.
-    #[doc(hidden)]
     #[must_use]
-    pub fn text(self) -> &'static str {
+    fn text(self) -> &'static str;
+}
+
+impl RolloutStateText for RolloutState {
+    fn text(self) -> &'static str {
         match self {
             Self::Running => "running",
             Self::Halted => "halted",

@@ -10,6 +10,7 @@ use crate::log::entry::{EntryKind, LogEntry};
 use crate::log::error::LogError;
 use crate::log::tail::Tail;
 use crate::store::Dataset;
+use crate::store::dataset::DatasetInternals;
 
 /// The time between two observations of log and heartbeat. A takeover follows within this time.
 const OBSERVATION_INTERVAL: Duration = Duration::from_secs(1);

@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Dataset, StoreError};
 
 /// The shortest time between two warnings.

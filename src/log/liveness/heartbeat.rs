@@ -34,7 +34,6 @@ impl Heartbeat {
     pub const LIMIT: u64 = 4096;
 
     /// Reads the heartbeat of a dataset. Returns `None` if there is no valid one (rule R10).
-    #[doc(hidden)]
     pub async fn find(dataset: &Dataset) -> Result<Option<Self>, StoreError> {
         let stored = dataset.find_unless_too_large(&ObjectName::HeartbeatHint, Self::LIMIT).await?;
         Ok(stored.and_then(|bytes| Self::decode(&bytes)))

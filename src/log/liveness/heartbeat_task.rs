@@ -13,6 +13,8 @@ use super::process::ProcessIdentity;
 use super::{HEARTBEAT_INTERVAL, HEARTBEAT_TIMEOUT};
 use crate::environment::{milliseconds, time_of};
 use crate::identifiers::{Epoch, Nonce};
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectName, RetryOptions, StoreError};
 use crate::tasks;
 
@@ -21,7 +23,7 @@ use crate::tasks;
 /// The task ends by itself when it finds a heartbeat of a later epoch, because it would overwrite the heartbeat of the new owner. It looks for one
 /// from the first interval after the claim on. After an error of the store, it continues with the next heartbeat.
 #[derive(Debug)]
-pub struct HeartbeatTask {
+pub(crate) struct HeartbeatTask {
     stop: Option<oneshot::Sender<()>>,
     first: Option<oneshot::Receiver<()>>,
     task: AbortOnDropHandle<()>,
@@ -32,7 +34,7 @@ pub struct HeartbeatTask {
 impl HeartbeatTask {
     /// Starts the heartbeat of the producer whose claim `holder` began `epoch`. Must be called within a tokio runtime.
     #[must_use]
-    pub fn start(dataset: Dataset, epoch: Epoch, holder: Nonce) -> Self {
+    pub(crate) fn start(dataset: Dataset, epoch: Epoch, holder: Nonce) -> Self {
         let (stop, stopped) = oneshot::channel();
         let (attempted, first) = oneshot::channel();
         // The next heartbeat replaces one that could not be written for so long, and a stop does not wait for the end of an outage.
@@ -51,7 +53,7 @@ impl HeartbeatTask {
     }
 
     /// Waits until the first heartbeat was written, or could not be written. With it, other producers recognise that this process has ended.
-    pub async fn first_attempt(&mut self) {
+    pub(crate) async fn first_attempt(&mut self) {
         if let Some(first) = &mut self.first {
             // Fails if the task has ended.
             let _ = first.await;
@@ -61,7 +63,7 @@ impl HeartbeatTask {
     }
 
     /// Writes a last heartbeat, which says that the producer has stopped. An error of the store is ignored.
-    pub async fn stop(mut self) {
+    pub(crate) async fn stop(mut self) {
         if let Some(stop) = self.stop.take() {
             // Fails if the task has ended by itself.
             let _ = stop.send(());

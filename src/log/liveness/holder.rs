@@ -5,10 +5,8 @@ use crate::error::{Error, Result};
 use crate::log::{LogError, LogSearch, Tail};
 
 /// The name of the producer service in the log begins with this.
-#[doc(hidden)]
 pub const PRODUCER_SERVICE: &str = "producer service ";
 /// The name of a feed in the log begins with this.
-#[doc(hidden)]
 pub const FEED: &str = "feed ";
 
 /// Adds the name of the owner to [`LogError::Live`]. A service takes the dataset back and publishes its source

@@ -7,6 +7,7 @@ use crate::advice::escaped;
 use crate::environment::{milliseconds, time_of};
 use crate::error::redact;
 use crate::identifiers::Epoch;
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Dataset, StoreError};
 
 const NAME: &str = "hints/producer";
@@ -45,7 +46,6 @@ impl SourceState {
     }
 
     /// Reads the state if it is a recent failure, and no later producer than its writer has claimed `epoch`.
-    #[doc(hidden)]
     pub async fn find_failing(dataset: &Dataset, epoch: Epoch) -> Result<Option<Self>, StoreError> {
         let now = dataset.environment().clock.now();
         Ok(Self::find(dataset).await?.filter(|state| {

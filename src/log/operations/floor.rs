@@ -9,7 +9,7 @@ use crate::log::error::LogError;
 ///
 /// The floor is a version with a snapshot that is not newer than any target, so each kept version can be reached by deltas.
 #[derive(Clone, Debug)]
-pub struct RaiseFloor {
+pub(crate) struct RaiseFloor {
     /// The dataset.
     pub dataset: DatasetId,
     /// The oldest version to keep. The new floor may be an older one.
@@ -19,7 +19,7 @@ pub struct RaiseFloor {
 impl RaiseFloor {
     /// Returns the new floor, or that of `tail` if it cannot be raised.
     #[must_use]
-    pub fn allowed(&self, tail: &LogEntry) -> Version {
+    pub(crate) fn allowed(&self, tail: &LogEntry) -> Version {
         let needed = tail.oldest_needed().min(self.keep_from);
         let snapshots = tail.snapshots.iter().map(|snapshot| snapshot.version);
         let highest = snapshots.filter(|version| *version <= needed).max();

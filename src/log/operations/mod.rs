@@ -14,7 +14,7 @@ pub use add_snapshot::AddSnapshot;
 pub use claim::Claim;
 pub(super) use claim::fenced;
 pub use commit::Commit;
-pub use floor::RaiseFloor;
+pub(crate) use floor::RaiseFloor;
 pub use loadable::Bases;
 pub(crate) use loadable::IfLoadable;
 pub use pin::{Pin, Unpin};

@@ -9,6 +9,7 @@ use crate::identifiers::{DatasetId, Sequence};
 use crate::keys::{TrustError, Trusted};
 use crate::log::signature::{Annex, verify};
 use crate::log::{LogEntry, LogError, TailObject};
+use crate::store::dataset::DatasetInternals;
 use crate::store::{ListedObject, StoreError};
 
 /// The clocks of two mirror processes may differ by so many milliseconds.

@@ -8,6 +8,7 @@ use super::*;
 use crate::error::{Classify, ErrorKind};
 use crate::identifiers::{Epoch, Sequence};
 use crate::log::entry::tests::{entry, entry_numbered, manifest};
+use crate::store::objects::DatasetObjects;
 use crate::store::{ObjectKind, ObjectName};
 
 async fn put(dataset: &Dataset, entry: LogEntry) -> StoredEntry {

@@ -10,6 +10,8 @@ use crate::identifiers::{Epoch, Version};
 use crate::log::liveness::{
     HEARTBEAT_TIMEOUT, HEARTBEAT_WATCH, Heartbeat, HeartbeatTask, ProcessIdentity, TakeoverPolicy,
 };
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 use crate::store::{ObjectName, Writers};
 
 const SECOND: Duration = Duration::from_secs(1);

@@ -17,6 +17,7 @@ use crate::error::Result;
 use crate::format::{Deltas, PartSums};
 use crate::identifiers::TypeId;
 use crate::state::{State, Table};
+use crate::store::dataset::DatasetInternals;
 use crate::unfilled::Stated;
 
 /// A version between its plan and its commit.

@@ -25,6 +25,8 @@ use crate::log::LogEntry;
 use crate::rules::{self, RulesError};
 use crate::schema::{Schema, TypeFilter};
 use crate::state::State;
+use crate::store::dataset::DatasetInternals;
+use crate::store::objects::DatasetObjects;
 use crate::store::{ObjectKind, ObjectName, REQUESTS};
 
 /// A producer that leaves the records to [`Task`](super::Task)s.
@@ -58,36 +60,6 @@ impl Driver {
         let standby = producer.stand_by()?;
         let schema = standby.settings.schema.clone();
         Self::start_with(standby, |_| Ok(schema)).await
-    }
-
-    /// As [`Driver::start`]. Before the claim, `schema` gets the newest version without its tables, and returns the schema of the records.
-    #[doc(hidden)]
-    pub async fn start_with(
-        mut standby: Standby,
-        schema: impl FnOnce(Option<&State>) -> Result<Schema>,
-    ) -> Result<Self> {
-        let newest = Self::load_outline(&mut standby).await?;
-        standby.set_schema(schema(newest.as_deref())?);
-        Self::claim(standby).await
-    }
-
-    /// The first step of [`Driver::start`]: returns the newest version without its tables.
-    #[doc(hidden)]
-    pub async fn load_outline(standby: &mut Standby) -> Result<Option<Arc<State>>> {
-        rules_of(&standby.settings.validators)?;
-        standby.loader = standby.loader.clone().with_types(TypeFilter::only::<&str>([]));
-        (standby.loaded, standby.settings.background_snapshots) = (None, false);
-        let accepts_loss = standby.settings.break_if_unreadable;
-        match standby.newest().boxed().await {
-            Err(error) if accepts_loss && error.is_loss() => Ok(None),
-            newest => Ok(newest?.cloned()),
-        }
-    }
-
-    /// The step after [`Driver::load_outline`].
-    #[doc(hidden)]
-    pub async fn claim(standby: Standby) -> Result<Self> {
-        Ok(Self { producer: Box::new(standby.start().await?), build: None, has_failed: false })
     }
 
     /// The newest log entry that this driver has read or written.
@@ -162,13 +134,6 @@ impl Driver {
         Some(bytes)
     }
 
-    /// Returns each type that has input, with the number of records that its tasks were given, and the number that it would have.
-    #[doc(hidden)]
-    pub fn counts(&self, receipts: &[Receipt]) -> Result<Vec<(String, u64, u64)>> {
-        let build = self.build.as_ref().ok_or(BuildError::NoPlan)?;
-        Ok(Receipts::check(&build.plan, receipts)?.counts())
-    }
-
     /// Checks one receipt of each task, in any order, and publishes the version. Its blobs pass through memory, a few parts at a time.
     ///
     /// After an error, the plan and its staged objects remain. If the store was `Unavailable`, commit the same receipts again.
@@ -225,6 +190,55 @@ impl Driver {
         if let Err(error) = deleted.await {
             tracing::warn!(%error, "staged objects are left for retention to delete");
         }
+    }
+}
+
+/// Methods of [`Driver`] that only Hollowcast's own crates use.
+pub trait DriverInternals: Sized {
+    /// As [`Driver::start`]. Before the claim, `schema` gets the newest version without its tables, and returns the schema of the records.
+    async fn start_with(
+        standby: Standby,
+        schema: impl FnOnce(Option<&State>) -> Result<Schema>,
+    ) -> Result<Self>;
+
+    /// The first step of [`Driver::start`]: returns the newest version without its tables.
+    async fn load_outline(standby: &mut Standby) -> Result<Option<Arc<State>>>;
+
+    /// The step after [`Driver::load_outline`].
+    async fn claim(standby: Standby) -> Result<Self>;
+
+    /// Returns each type that has input, with the number of records that its tasks were given, and the number that it would have.
+    fn counts(&self, receipts: &[Receipt]) -> Result<Vec<(String, u64, u64)>>;
+}
+
+impl DriverInternals for Driver {
+    async fn start_with(
+        mut standby: Standby,
+        schema: impl FnOnce(Option<&State>) -> Result<Schema>,
+    ) -> Result<Self> {
+        let newest = Self::load_outline(&mut standby).await?;
+        standby.set_schema(schema(newest.as_deref())?);
+        Self::claim(standby).await
+    }
+
+    async fn load_outline(standby: &mut Standby) -> Result<Option<Arc<State>>> {
+        rules_of(&standby.settings.validators)?;
+        standby.loader = standby.loader.clone().with_types(TypeFilter::only::<&str>([]));
+        (standby.loaded, standby.settings.background_snapshots) = (None, false);
+        let accepts_loss = standby.settings.break_if_unreadable;
+        match standby.newest().boxed().await {
+            Err(error) if accepts_loss && error.is_loss() => Ok(None),
+            newest => Ok(newest?.cloned()),
+        }
+    }
+
+    async fn claim(standby: Standby) -> Result<Self> {
+        Ok(Self { producer: Box::new(standby.start().await?), build: None, has_failed: false })
+    }
+
+    fn counts(&self, receipts: &[Receipt]) -> Result<Vec<(String, u64, u64)>> {
+        let build = self.build.as_ref().ok_or(BuildError::NoPlan)?;
+        Ok(Receipts::check(&build.plan, receipts)?.counts())
     }
 }
 

@@ -39,10 +39,10 @@
 
 mod build;
 mod codec;
-mod driver;
+pub(crate) mod driver;
 mod error;
 mod estimate;
-mod plan;
+pub(crate) mod plan;
 mod range_build;
 mod receipt;
 mod receipts;

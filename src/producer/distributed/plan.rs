@@ -119,13 +119,6 @@ impl Plan {
         Ok(router.ok_or_else(|| BuildError::NoInput { type_name: type_name.to_owned() })?)
     }
 
-    /// Returns the name and the text of each validator that the tasks need.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn rules(&self) -> &[(String, String)] {
-        &self.rules
-    }
-
     /// Iterates over the types with the numbers of their tasks.
     pub(super) fn numbered(&self) -> impl Iterator<Item = (&TypePlan, Range<u32>)> {
         self.types.iter().scan(0, |end, planned| {
@@ -159,6 +152,19 @@ impl Plan {
             true => Ok(()),
             false => Err(BuildError::Outdated { version, found: tail.latest_version() }),
         }
+    }
+}
+
+/// Methods of [`Plan`] that only Hollowcast's own crates use.
+pub trait PlanRules {
+    /// Returns the name and the text of each validator that the tasks need.
+    #[must_use]
+    fn rules(&self) -> &[(String, String)];
+}
+
+impl PlanRules for Plan {
+    fn rules(&self) -> &[(String, String)] {
+        &self.rules
     }
 }
 

@@ -25,6 +25,7 @@ use crate::log::LogEntry;
 use crate::part::Part;
 use crate::schema::TypeFilter;
 use crate::state::{State, Table};
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Dataset, ObjectName};
 use crate::wire::gather;
 use crate::workers;

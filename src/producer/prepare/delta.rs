@@ -7,6 +7,7 @@ use super::{Preparation, ProducerError, TypeChange};
 use crate::format::{BlobDescription, BlobKind, BlobWriter, Deltas, FinishedBlob, Tags, TypeTransition};
 use crate::identifiers::Version;
 use crate::schema::Schema;
+use crate::state::packed::PackedRow;
 use crate::state::{
     EncodeError, Expansion, Position, Section, State, Step, Table, TableEncoder, TypeStep, put_row,
 };

@@ -25,6 +25,7 @@ use crate::format::{BlobWriterOptions, Deltas, FinishedBlob, PartSums, Tags};
 use crate::identifiers::{KeySeed, Version};
 use crate::loader::VersionLoader;
 use crate::state::{CompactionThresholds, State, Table};
+use crate::store::dataset::DatasetInternals;
 use crate::unfilled::FieldsByType;
 pub(crate) use parts::ensure_room_for_parts;
 pub(super) use snapshot::snapshot_of;

@@ -10,6 +10,7 @@ use super::{Preparation, ProducerError, TypeChange};
 use crate::cache::{SegmentStore, Spool};
 use crate::format::{BlobDescription, BlobKind, BlobWriter, BlobWriterOptions, FinishedBlob, TypeTransition};
 use crate::identifiers::{Fingerprint, KeySeed, Version};
+use crate::state::packed::PackedRow;
 use crate::state::{BaseEncoder, State, Table, TableEncoder, TypeSections, write_bases};
 use crate::wire::gather;
 

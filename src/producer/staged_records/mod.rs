@@ -17,6 +17,7 @@ use super::{CycleKind, ProducerError};
 use crate::cache::{CacheError, Spool};
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::KeyHash;
+use crate::state::packed::PackedRow;
 use crate::state::{Position, State, Table};
 use crate::wire::{CopyError, KeyError, KeyPlan, StructReader, WireError, row_equals};
 use batch::{BATCHES, Batch};

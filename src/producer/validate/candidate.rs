@@ -6,6 +6,7 @@ use rayon::prelude::*;
 use super::super::CycleKind;
 use super::super::compare::{Changes, TypeChange};
 use crate::schema::{Schema, StructIndex};
+use crate::state::packed::PackedRow;
 use crate::state::{Row, State, Table};
 use crate::wire::{DynamicStruct, StructReader, key_text};
 

@@ -10,6 +10,7 @@ use super::verdict::Examples;
 use super::{Candidate, Finding, Validator};
 use crate::identifiers::{Fingerprint, KeyHash};
 use crate::schema::{Schema, TypeIndex};
+use crate::state::packed::PackedRow;
 use crate::state::{Row, State};
 use crate::wire::{KeyPlan, ReferencePlan, StructReader, WireError, key_text};
 

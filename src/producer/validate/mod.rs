@@ -6,8 +6,8 @@ mod custom;
 mod dangling;
 mod pinned;
 mod ranges;
-mod removed_keys;
-mod verdict;
+pub(crate) mod removed_keys;
+pub(crate) mod verdict;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;

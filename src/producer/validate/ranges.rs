@@ -7,6 +7,7 @@ use super::super::CycleKind;
 use super::super::compare::Changes;
 use super::{Candidate, Finding, Validator, Verdict, verdict};
 use crate::error::Result;
+use crate::producer::validate::removed_keys::CandidateRemovals;
 use crate::schema::Schema;
 use crate::state::State;
 

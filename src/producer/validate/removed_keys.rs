@@ -4,6 +4,7 @@ use rayon::prelude::*;
 
 use super::{Candidate, Finding, Scope, Validator};
 use crate::advice::Advice;
+use crate::state::packed::PackedRow;
 use crate::state::{Row, State, Table};
 
 /// Types with fewer records are not checked.
@@ -41,11 +42,15 @@ impl Validator for RemovedKeys {
     }
 }
 
-impl Candidate<'_> {
+/// Methods of [`Candidate`] that only Hollowcast's own crates use.
+pub trait CandidateRemovals {
     /// Counts the keys of a type that only the previous version has; `None` if that has no records of it, or if the keys cannot be compared.
-    #[doc(hidden)]
     #[must_use]
-    pub fn removed_keys(&self, type_name: &str) -> Option<u64> {
+    fn removed_keys(&self, type_name: &str) -> Option<u64>;
+}
+
+impl CandidateRemovals for Candidate<'_> {
+    fn removed_keys(&self, type_name: &str) -> Option<u64> {
         removed_keys(self, self.after().table(type_name)?)
     }
 }

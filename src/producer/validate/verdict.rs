@@ -52,15 +52,6 @@ impl Finding {
         Self { reason: reason.into(), ..Self::default() }
     }
 
-    /// Describes the records that fail a condition, with the keys of some of them.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn failing(condition: &str, count: u64, examples: impl IntoIterator<Item = String>) -> Self {
-        let records_fail = if count == 1 { "record fails" } else { "records fail" };
-        let reason = format!("{count} {records_fail} `{condition}`");
-        Self { reason, has_count_in_reason: true, ..Self::default() }.records(count, examples)
-    }
-
     pub(super) fn no_such_type(type_name: &str) -> Self {
         Self::new("the dataset has no such type").of_type(type_name)
     }
@@ -99,6 +90,21 @@ impl Finding {
     pub fn message(&self) -> Message {
         let facts = Message::new(Facts(self).to_string());
         self.advice.iter().fold(facts, |facts, advice| facts + ", or " + advice.clone())
+    }
+}
+
+/// Methods of [`Finding`] that only Hollowcast's own crates use.
+pub trait FailingFinding {
+    /// Describes the records that fail a condition, with the keys of some of them.
+    #[must_use]
+    fn failing(condition: &str, count: u64, examples: impl IntoIterator<Item = String>) -> Self;
+}
+
+impl FailingFinding for Finding {
+    fn failing(condition: &str, count: u64, examples: impl IntoIterator<Item = String>) -> Self {
+        let records_fail = if count == 1 { "record fails" } else { "records fail" };
+        let reason = format!("{count} {records_fail} `{condition}`");
+        Self { reason, has_count_in_reason: true, ..Self::default() }.records(count, examples)
     }
 }
 

@@ -6,6 +6,8 @@ use std::sync::atomic::Ordering;
 
 use super::{ChangeWriter, CycleWriter, Writer};
 use crate::error::Result;
+use crate::error::internals::ErrorInternals;
+use crate::producer::unfilled::ProducerFields;
 use crate::producer::{Producer, ProducerError};
 use crate::record::private::{Description, Plan, continued};
 use crate::record::{Coverage, Keyed, Value};
@@ -28,15 +30,16 @@ impl Producer {
         let schema = continued(&self.known_schema(), &T::DESCRIPTION, &self.settings.schema)?;
         self.set_derived_schema(schema, &T::DESCRIPTION, false)
     }
+}
 
+/// Methods of [`Producer`] that only Hollowcast's own crates use.
+pub trait DerivedSchema {
     /// Sets a schema that continues the type `own`, and lists the fields that it lacks in the next manifests.
-    #[doc(hidden)]
-    pub fn set_derived_schema(
-        &mut self,
-        schema: Schema,
-        own: &Description,
-        allow_missing: bool,
-    ) -> Result<()> {
+    fn set_derived_schema(&mut self, schema: Schema, own: &Description, allow_missing: bool) -> Result<()>;
+}
+
+impl DerivedSchema for Producer {
+    fn set_derived_schema(&mut self, schema: Schema, own: &Description, allow_missing: bool) -> Result<()> {
         let coverage = Coverage::in_schema(&schema, own)?;
         let lacking = FieldsByType::of_type(own.name, coverage.lacking_fields());
         let next = NextVersion { schema: &schema, lacking: &lacking, is_complete: true };

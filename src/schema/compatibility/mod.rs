@@ -18,6 +18,7 @@ use std::collections::HashMap;
 
 use super::logical::Logical;
 use super::model::{EnumDefinition, Field, FieldKind, RecordType, Schema, StructDefinition};
+use crate::schema::logical::JoinLabels;
 
 /// The result of a comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]

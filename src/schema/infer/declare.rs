@@ -8,6 +8,7 @@ use super::names::{field_name, field_names, is_type_name, struct_name};
 use super::rejection::Rejection;
 use super::shape::{ObjectShape, Shape};
 use crate::advice::{Advice, Message, Term};
+use crate::schema::declaration::MemberInternals;
 use crate::schema::{
     DeclaredType, Labels, Logical, MemberDeclaration, Schema, SchemaDeclaration, StructDeclaration,
     TypeDeclaration, limits,

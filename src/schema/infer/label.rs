@@ -6,6 +6,7 @@ use super::column::{Column, Kind, misfit};
 use super::rejection::Rejection;
 use super::shape::{Place, Shape, Side};
 use crate::advice::{Advice, Message, Term};
+use crate::schema::logical::JoinLabels;
 use crate::schema::{DeclaredType, Logical, LogicalError, Schema, TimeUnit, Type};
 
 /// A logical type that the user gives to a column, parsed like a [`Logical`].

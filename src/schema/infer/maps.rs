@@ -97,11 +97,17 @@ impl ObjectShape {
         let members = self.members.iter().map(|member| &member.shape);
         members.chain(self.values.as_deref()).map(|shape| 1 + shape.columns()).sum()
     }
+}
 
+/// Methods of [`ObjectShape`] that only Hollowcast's own crates use.
+pub trait SparseObject {
     /// Whether the objects have many different members, but each has only a few of them.
-    #[doc(hidden)]
     #[must_use]
-    pub fn is_sparse(&self) -> bool {
+    fn is_sparse(&self) -> bool;
+}
+
+impl SparseObject for ObjectShape {
+    fn is_sparse(&self) -> bool {
         let present: u64 = self.members.iter().map(|member| member.shape.count()).sum();
         self.members.len() > FEW_MEMBERS && present * SPARSITY < self.side.count * self.members.len() as u64
     }

@@ -25,10 +25,11 @@ mod column;
 mod declare;
 mod extend;
 mod label;
-mod maps;
+pub(crate) mod maps;
+pub(crate) mod messages;
 mod names;
-mod rejection;
-mod shape;
+pub(crate) mod rejection;
+pub(crate) mod shape;
 #[cfg(test)]
 mod tests;
 mod widen;
@@ -37,8 +38,7 @@ pub use label::{ColumnLabel, LabelChange};
 pub use names::field_name;
 #[cfg(feature = "derive")]
 pub(crate) use names::struct_name;
-#[doc(hidden)]
-pub use rejection::Rejection;
+pub(crate) use rejection::Rejection;
 pub use shape::{ListShape, MAX_MEMBERS, Member, ObjectShape, Place, Shape, Side};
 
 use super::{DeclaredType, Logical, Schema, SchemaError};
@@ -110,19 +110,6 @@ pub fn infer_with_labels(
     labels: &[(String, ColumnLabel)],
 ) -> crate::Result<Inference> {
     Ok(inference(Column::of_records(observed, options, labels), existing)?)
-}
-
-/// Runs [`infer_with_labels`] on input that has no files and lines, and returns the parts of an error.
-#[doc(hidden)]
-pub fn infer_from_messages(
-    observed: &Observed<'_>,
-    existing: &Schema,
-    options: &InferenceOptions,
-    labels: &[(String, ColumnLabel)],
-    name_place: fn(Place) -> String,
-) -> Result<Inference, Rejection> {
-    let records = Column { name_place: Some(name_place), ..Column::of_records(observed, options, labels) };
-    inference(records, Some(existing))
 }
 
 fn inference(records: Column<'_>, existing: Option<&Schema>) -> Result<Inference, Rejection> {

@@ -6,7 +6,6 @@ use crate::error::Error;
 use crate::schema::SchemaError;
 
 /// The reason why records have no schema.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Rejection {
     /// The error, with its advice as text.

@@ -174,21 +174,6 @@ impl Shape {
         self.float.observe(place);
     }
 
-    /// Records the digits of a float, by which a field with the label `float(32)` may get a wider one.
-    #[doc(hidden)]
-    #[inline]
-    pub fn observe_digits(&mut self, number: &str) {
-        let is_short = || {
-            number.len() <= f32::DIGITS as usize + 1
-                && !number.bytes().any(|byte| matches!(byte, b'e' | b'E'))
-        };
-        if !self.needs_float64 && !is_short() {
-            let is_rounded =
-                |value: f64| Logical::Float(32).check_number(&Type::Float64, value.to_bits()).is_err();
-            self.needs_float64 = number.parse().is_ok_and(is_rounded);
-        }
-    }
-
     /// Records an integer beyond 64 bits that no `Float64` represents exactly.
     pub fn observe_huge_integer(&mut self, place: Place) {
         self.huge.observe(place);
@@ -299,6 +284,27 @@ impl Shape {
         match (&mut self.object, later.object) {
             (Some(object), Some(other)) => object.merge_within_record(*other),
             (object, other) => *object = object.take().or(other),
+        }
+    }
+}
+
+/// Methods of [`Shape`] that only Hollowcast's own crates use.
+pub trait ObserveDigits {
+    /// Records the digits of a float, by which a field with the label `float(32)` may get a wider one.
+    fn observe_digits(&mut self, number: &str);
+}
+
+impl ObserveDigits for Shape {
+    #[inline]
+    fn observe_digits(&mut self, number: &str) {
+        let is_short = || {
+            number.len() <= f32::DIGITS as usize + 1
+                && !number.bytes().any(|byte| matches!(byte, b'e' | b'E'))
+        };
+        if !self.needs_float64 && !is_short() {
+            let is_rounded =
+                |value: f64| Logical::Float(32).check_number(&Type::Float64, value.to_bits()).is_err();
+            self.needs_float64 = number.parse().is_ok_and(is_rounded);
         }
     }
 }

@@ -21,7 +21,7 @@ type Spelling = ArrayString<43>;
 /// Returns the number of an address.
 #[must_use]
 #[inline]
-pub fn of(address: IpAddr) -> u128 {
+pub(crate) fn of(address: IpAddr) -> u128 {
     match address {
         IpAddr::V4(address) => IPV4 | u128::from(address.to_bits()),
         IpAddr::V6(address) => address.to_bits(),
@@ -31,7 +31,7 @@ pub fn of(address: IpAddr) -> u128 {
 /// Returns bytes that are in the order of the addresses, and short for IPv4.
 #[must_use]
 #[inline]
-pub fn key(address: u128) -> ArrayVec<u8, 17> {
+pub(crate) fn key(address: u128) -> ArrayVec<u8, 17> {
     let (is_ipv4, mut bytes) = (address >> 32 == IPV4 >> 32, [0; 17]);
     bytes[0] = if is_ipv4 { 3 } else { 2 + 2 * u8::from(address > IPV4) };
     bytes[1..].copy_from_slice(&(if is_ipv4 { address << 96 } else { address }).to_be_bytes());
@@ -87,14 +87,6 @@ fn spell(address: u128, hosts: Option<u128>) -> Spelling {
 }
 
 impl Logical {
-    /// Returns the network of a text that has host bits, such as `192.0.2.0/24` for `192.0.2.67/24`. `None` for other texts and labels.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn without_host_bits(&self, text: &str) -> Option<String> {
-        let (address, hosts) = (*self == Self::Network).then(|| with_hosts(text))??;
-        (address & hosts != 0).then(|| spell(address & !hosts, Some(hosts)).to_string())
-    }
-
     /// Returns the spelling of an address or a network.
     pub(super) fn address(&self, text: &str) -> Result<Spelling, LogicalError> {
         let spelling = match self {
@@ -136,5 +128,19 @@ impl Logical {
         let mut error = self.misfit(text);
         error.found = format!("{}: {remedy}", error.found);
         error
+    }
+}
+
+/// Methods of [`Logical`] that only Hollowcast's own crates use.
+pub trait HostBits {
+    /// Returns the network of a text that has host bits, such as `192.0.2.0/24` for `192.0.2.67/24`. `None` for other texts and labels.
+    #[must_use]
+    fn without_host_bits(&self, text: &str) -> Option<String>;
+}
+
+impl HostBits for Logical {
+    fn without_host_bits(&self, text: &str) -> Option<String> {
+        let (address, hosts) = (*self == Self::Network).then(|| with_hosts(text))??;
+        (address & hosts != 0).then(|| spell(address & !hosts, Some(hosts)).to_string())
     }
 }

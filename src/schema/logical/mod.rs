@@ -1,6 +1,6 @@
 //! Logical types: labels that say what the stored values of a field mean.
 
-pub mod address;
+pub(crate) mod address;
 mod apparent;
 mod decimal;
 mod error;
@@ -115,34 +115,6 @@ impl TimeUnit {
 }
 
 impl Logical {
-    /// Returns the narrowest label that holds the values of both, with the time zone of this one; `None` if they mean different things.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn joined(&self, other: &Self) -> Option<Self> {
-        Some(match (self, other) {
-            _ if self == other => self.clone(),
-            (Self::Timestamp { unit, zone }, Self::Timestamp { unit: other, zone: other_zone })
-                if zone.is_some() == other_zone.is_some() =>
-            {
-                Self::Timestamp { unit: *unit.max(other), zone: zone.clone() }
-            }
-            (Self::Time(unit), Self::Time(other)) => Self::Time(*unit.max(other)),
-            (&Self::Decimal { precision, scale }, &Self::Decimal { precision: more, scale: other }) => {
-                let whole = precision.saturating_sub(scale).max(more.saturating_sub(other));
-                Self::decimal(whole.into(), scale.max(other).into())
-            }
-            _ if self.is_decimal() && other.is_decimal() => Self::AnyDecimal,
-            (Self::Bytes(_), Self::Bytes(_)) => Self::Bytes(None),
-            (Self::Int(bits), Self::Int(other)) => Self::Int(*bits.max(other)),
-            (Self::UInt(bits), Self::UInt(other)) => Self::UInt(*bits.max(other)),
-            (Self::Int(signed), Self::UInt(bits @ ..64)) | (Self::UInt(bits @ ..64), Self::Int(signed)) => {
-                Self::Int((2 * bits).max(*signed))
-            }
-            (Self::Float(bits), Self::Float(other)) => Self::Float(*bits.max(other)),
-            _ => return None,
-        })
-    }
-
     /// Returns the label of decimals with so many digits before and after the point.
     fn decimal(whole: usize, scale: usize) -> Self {
         match u8::try_from(whole + scale) {
@@ -207,6 +179,40 @@ impl Logical {
         let scale = |label: &Self| if let Self::Decimal { scale, .. } = label { Some(*scale) } else { None };
         let is_respelled = matches!(value_type.innermost(), Type::Text) && scale(self) != scale(wider);
         wider.joined(self).as_ref() == Some(wider) && !is_respelled
+    }
+}
+
+/// Methods of [`Logical`] that only Hollowcast's own crates use.
+pub trait JoinLabels: Sized {
+    /// Returns the narrowest label that holds the values of both, with the time zone of this one; `None` if they mean different things.
+    #[must_use]
+    fn joined(&self, other: &Self) -> Option<Self>;
+}
+
+impl JoinLabels for Logical {
+    fn joined(&self, other: &Self) -> Option<Self> {
+        Some(match (self, other) {
+            _ if self == other => self.clone(),
+            (Self::Timestamp { unit, zone }, Self::Timestamp { unit: other, zone: other_zone })
+                if zone.is_some() == other_zone.is_some() =>
+            {
+                Self::Timestamp { unit: *unit.max(other), zone: zone.clone() }
+            }
+            (Self::Time(unit), Self::Time(other)) => Self::Time(*unit.max(other)),
+            (&Self::Decimal { precision, scale }, &Self::Decimal { precision: more, scale: other }) => {
+                let whole = precision.saturating_sub(scale).max(more.saturating_sub(other));
+                Self::decimal(whole.into(), scale.max(other).into())
+            }
+            _ if self.is_decimal() && other.is_decimal() => Self::AnyDecimal,
+            (Self::Bytes(_), Self::Bytes(_)) => Self::Bytes(None),
+            (Self::Int(bits), Self::Int(other)) => Self::Int(*bits.max(other)),
+            (Self::UInt(bits), Self::UInt(other)) => Self::UInt(*bits.max(other)),
+            (Self::Int(signed), Self::UInt(bits @ ..64)) | (Self::UInt(bits @ ..64), Self::Int(signed)) => {
+                Self::Int((2 * bits).max(*signed))
+            }
+            (Self::Float(bits), Self::Float(other)) => Self::Float(*bits.max(other)),
+            _ => return None,
+        })
     }
 }
 

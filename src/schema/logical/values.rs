@@ -9,6 +9,7 @@ use super::decimal::{self, Decimal, SPECIAL};
 use super::time::{self, DAY, Moment};
 use super::{Logical, LogicalError, TimeUnit, json};
 use crate::schema::Type;
+use crate::schema::logical::JoinLabels;
 
 /// The dates and timestamps outside the calendar.
 const INFINITIES: [&str; 2] = ["-infinity", "infinity"];

@@ -7,6 +7,7 @@ use super::{
     CollectionDeclaration, DeclaredType, DefaultValue, MemberDeclaration, Schema, SchemaDeclaration,
     SchemaError,
 };
+use crate::schema::declaration::MemberInternals;
 
 /// `name @ordinal :value_type`
 pub(crate) fn field(name: &str, ordinal: u16, value_type: DeclaredType) -> MemberDeclaration {

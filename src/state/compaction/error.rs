@@ -4,9 +4,8 @@ use crate::error::{Classify, ErrorKind};
 use crate::state::{ApplyError, ContentError, EncodeError, OpenError};
 
 /// An error of a compaction. The state stays as it was.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
-pub enum CompactionError {
+pub(crate) enum CompactionError {
     #[error("cannot write the compacted state: {0}")]
     Encode(#[from] EncodeError),
     #[error("the compacted state cannot be opened: {0}; please report this")]

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-pub use error::CompactionError;
+pub(crate) use error::CompactionError;
 pub use thresholds::CompactionThresholds;
 
 use super::encode::StoredForm;

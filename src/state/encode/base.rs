@@ -12,6 +12,7 @@ use crate::format::sections::sharding::{ShardSizes, Sharding};
 use crate::identifiers::KeyHash;
 use crate::index::perfect_hash::BuildError;
 use crate::segment::Words;
+use crate::state::packed::PackedRow;
 use crate::state::{Position, Row, RowError, ShardedSections, Table};
 use crate::wire::{StructReader, gather, key_text};
 use crate::workers::{Spares, map_few_at_once, threads_for};

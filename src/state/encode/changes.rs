@@ -11,6 +11,7 @@ use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::KeyHash;
 use crate::segment::Words;
+use crate::state::packed::PackedRow;
 use crate::state::{Position, Section, Table};
 use crate::wire::WireError;
 

@@ -8,7 +8,6 @@ use crate::format::sections::shard::ShardError;
 use crate::state::RowError;
 
 /// An error while writing records as sections.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum EncodeError {
     #[error(

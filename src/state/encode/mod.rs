@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 pub(super) use base::StoredForm;
 pub(crate) use base::{AddedRecords, BaseEncoder, write_bases};
-pub use error::EncodeError;
+pub(crate) use error::EncodeError;
 
 use super::{Position, Row, Section, Table};
 use crate::cache::{CacheError, SegmentStore, with_room};
@@ -24,6 +24,7 @@ use crate::format::sections::sharding::Sharding;
 use crate::format::sections::slots::write_slots;
 use crate::format::{BlobWriter, SectionId, SectionKind};
 use crate::identifiers::{ContentHash, KeyHash, TypeId};
+use crate::state::packed::PackedRow;
 use crate::wire::{StructReader, WireError, gather, words_behind};
 
 /// Writes the canonical message of a record into its row.

@@ -11,6 +11,7 @@ use crate::format::sections::patches::{MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, m
 use crate::format::sections::sharding::Sharding;
 use crate::format::{SectionId, SectionKind};
 use crate::identifiers::{KeyHash, TypeId};
+use crate::state::packed::PackedRow;
 use crate::state::{ExpandError, Expansion, Position, Section};
 use crate::wire::{StructReader, WireError, gather, touch};
 use crate::workers::{map_few_at_once, threads_for};

@@ -10,6 +10,7 @@ use super::error::Problem;
 use super::key::encode;
 use super::{Floor, IndexField, IndexValue, IntervalDefinition};
 use crate::format::sections::index::KeyOrder;
+use crate::schema::logical::JoinLabels;
 use crate::schema::{Logical, Schema, Type, address};
 use crate::wire::KeyBytes;
 

@@ -18,21 +18,6 @@ const UNKNOWN: u32 = u32::MAX;
 pub(super) struct Counts(OnceLock<Vec<Vec<AtomicU32>>>);
 
 impl Index {
-    /// Returns the number of records that [`Index::range`] finds.
-    #[doc(hidden)]
-    pub fn count(
-        &self,
-        from: Bound<&[IndexValue<'_>]>,
-        to: Bound<&[IndexValue<'_>]>,
-    ) -> Result<u64, IndexError> {
-        self.expect_sorted()?;
-        let (from, to) = (self.above_null(self.bound(from)?), self.bound(to)?);
-        let unknown = |run: &Run| (0..run.buckets.len() / BLOCK).map(|_| AtomicU32::new(UNKNOWN)).collect();
-        let runs =
-            self.runs.iter().zip(self.counts.0.get_or_init(|| self.runs.iter().map(unknown).collect()));
-        Ok(runs.map(|(run, known)| self.count_in(run, run.between(from.as_ref(), to.as_ref()), known)).sum())
-    }
-
     fn count_in(&self, run: &Run, buckets: Range<u32>, known: &[AtomicU32]) -> u64 {
         // A run has at most 4 GiB, and so fewer than 2³⁰ rows.
         let visit = |buckets| {
@@ -51,5 +36,22 @@ impl Index {
             count.load(Relaxed)
         });
         (edges + whole.sum::<u32>()).into()
+    }
+}
+
+/// Methods of [`Index`] that only Hollowcast's own crates use.
+pub trait IndexCount {
+    /// Returns the number of records that [`Index::range`] finds.
+    fn count(&self, from: Bound<&[IndexValue<'_>]>, to: Bound<&[IndexValue<'_>]>) -> Result<u64, IndexError>;
+}
+
+impl IndexCount for Index {
+    fn count(&self, from: Bound<&[IndexValue<'_>]>, to: Bound<&[IndexValue<'_>]>) -> Result<u64, IndexError> {
+        self.expect_sorted()?;
+        let (from, to) = (self.above_null(self.bound(from)?), self.bound(to)?);
+        let unknown = |run: &Run| (0..run.buckets.len() / BLOCK).map(|_| AtomicU32::new(UNKNOWN)).collect();
+        let runs =
+            self.runs.iter().zip(self.counts.0.get_or_init(|| self.runs.iter().map(unknown).collect()));
+        Ok(runs.map(|(run, known)| self.count_in(run, run.between(from.as_ref(), to.as_ref()), known)).sum())
     }
 }

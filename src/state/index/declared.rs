@@ -41,12 +41,16 @@ impl DeclaredIndex {
     }
 }
 
-impl IntervalDefinition {
+/// Methods of [`IntervalDefinition`] that only Hollowcast's own crates use.
+pub trait ParseInterval: Sized {
     /// Reads the fields that must be equal, followed by `FIRST LAST`, `FIELD:network` or `FIELD:prefix`.
     ///
     /// `:exclusive` may follow `FIRST`, `LAST` or both. A single field is a network or a prefix even without a suffix.
-    #[doc(hidden)]
-    pub fn parse(name: &str, type_name: &str, fields: &[String]) -> Result<Self, IndexError> {
+    fn parse(name: &str, type_name: &str, fields: &[String]) -> Result<Self, IndexError>;
+}
+
+impl ParseInterval for IntervalDefinition {
+    fn parse(name: &str, type_name: &str, fields: &[String]) -> Result<Self, IndexError> {
         let (last, before) = fields.split_last().ok_or_else(|| Problem::Fields(0).of(name))?;
         if let Some(only) = last.strip_suffix(":network").or(last.strip_suffix(":prefix")) {
             return Ok(Self::of(name, type_name, only).per(before));

@@ -9,6 +9,8 @@ use super::links::Links;
 use super::run::Run;
 use super::scan::INLINE_RUNS;
 use super::{Index, IndexError, IndexField, IndexValue, IntervalDefinition};
+use crate::state::index::IndexInternals;
+use crate::state::row::PrefetchRow;
 use crate::state::{Row, State};
 
 /// Finds the records of one state whose range, network or prefix contains a value.
@@ -72,13 +74,6 @@ impl IntervalIndex {
     pub fn memory_bytes(&self) -> u64 {
         let links = self.links.iter().map(|links| 8 * links.segment.words().len() as u64);
         self.sorted.memory_bytes() + links.sum::<u64>()
-    }
-
-    /// Returns the number of runs that a search visits.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn run_count(&self) -> usize {
-        self.sorted.run_count()
     }
 
     /// Returns a warning if the fields are plain texts that seem to hold times, numbers or addresses. The first search logs it too.
@@ -174,6 +169,19 @@ impl IntervalIndex {
     #[inline(always)]
     pub(super) fn runs(&self) -> impl Iterator<Item = (&Run, &Links)> {
         self.sorted.runs.iter().zip(&self.links)
+    }
+}
+
+/// Methods of [`IntervalIndex`] that only Hollowcast's own crates use.
+pub trait IntervalRuns {
+    /// Returns the number of runs that a search visits.
+    #[must_use]
+    fn run_count(&self) -> usize;
+}
+
+impl IntervalRuns for IntervalIndex {
+    fn run_count(&self) -> usize {
+        self.sorted.run_count()
     }
 }
 

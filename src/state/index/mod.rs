@@ -6,9 +6,9 @@
 mod axis;
 mod budget;
 mod cells;
-mod count;
+pub(crate) mod count;
 mod counting;
-mod declared;
+pub(crate) mod declared;
 mod definition;
 mod direct;
 mod error;
@@ -16,7 +16,7 @@ mod field;
 mod floor;
 mod fold;
 mod indexer;
-mod intervals;
+pub(crate) mod intervals;
 mod key;
 mod links;
 mod merge;
@@ -154,20 +154,6 @@ impl Index {
         self.runs.iter().map(|run| run.buckets.bytes()).sum()
     }
 
-    /// Returns the number of runs that a search may visit.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn run_count(&self) -> usize {
-        self.runs.len()
-    }
-
-    /// Returns a warning if a range whose bound has so many values compares times, numbers or addresses as plain texts.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn range_warning(&self, values: usize) -> Option<&str> {
-        self.warnings.text(values)
-    }
-
     /// Returns the first record that [`Index::find`] would return.
     pub fn get(&self, values: &[IndexValue<'_>]) -> Result<Option<Row<'_>>, IndexError> {
         Ok(self.first_equal(&self.convert(values, false)?))
@@ -239,5 +225,26 @@ impl Index {
             IndexKind::Sorted => Ok(()),
             IndexKind::Unique | IndexKind::Hash => Err(Problem::NotSorted.of(&self.definition.name)),
         }
+    }
+}
+
+/// Methods of [`Index`] that only Hollowcast's own crates use.
+pub trait IndexInternals {
+    /// Returns the number of runs that a search may visit.
+    #[must_use]
+    fn run_count(&self) -> usize;
+
+    /// Returns a warning if a range whose bound has so many values compares times, numbers or addresses as plain texts.
+    #[must_use]
+    fn range_warning(&self, values: usize) -> Option<&str>;
+}
+
+impl IndexInternals for Index {
+    fn run_count(&self) -> usize {
+        self.runs.len()
+    }
+
+    fn range_warning(&self, values: usize) -> Option<&str> {
+        self.warnings.text(values)
     }
 }

@@ -13,6 +13,7 @@ use crate::format::sections::packed::Wanted;
 use crate::identifiers::{ContentHash, KeySeed};
 use crate::schema::{Schema, StructIndex};
 use crate::state::Row;
+use crate::state::packed::PackedRow;
 use crate::wire::{DynamicStruct, DynamicValue, StructReader, prefetch_value};
 
 /// The most keys of one record. Fields of different lists multiply their number.

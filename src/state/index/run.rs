@@ -10,6 +10,7 @@ use crate::format::sections::cells::CellLayout;
 use crate::format::sections::guide::gallop;
 use crate::format::sections::index::{Buckets, Group, bucket_of};
 use crate::identifiers::ContentHash;
+use crate::state::row::PrefetchRow;
 use crate::state::{Row, Table};
 
 /// The number of buckets by which an ascending scan prefetches rows. With fewer, it would still wait for memory.

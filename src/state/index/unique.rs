@@ -8,6 +8,7 @@ use super::source::SHARED_ROWS;
 use crate::cache::SegmentStore;
 use crate::identifiers::ContentHash;
 use crate::state::Row;
+use crate::state::packed::PackedRow;
 use crate::wire::key_text;
 
 /// In a larger bucket, such as that of the nulls, comparing all pairs of cells would take too long.

@@ -10,6 +10,7 @@ use crate::lines::word;
 use crate::schema::Logical;
 use crate::segment::Segment;
 use crate::state::State;
+use crate::state::index::IndexInternals;
 use crate::state::view::{Files, Parts, label_word, path_word, type_word};
 
 /// The feature of views and readers that know the lines `cells`.

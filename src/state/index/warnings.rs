@@ -8,6 +8,7 @@ use super::plan::Plan;
 use super::{Index, IndexField};
 use crate::format::sections::index::KeyOrder;
 use crate::schema::{ApparentType, Type};
+use crate::state::packed::PackedRow;
 use crate::state::{Row, Table};
 use crate::wire::{DynamicStruct, DynamicValue};
 

@@ -6,6 +6,7 @@ use capnp::traits::OwnedStruct;
 
 use crate::error::Result;
 use crate::format::sections::packed::{UnpackedRow, Wanted};
+use crate::state::dynamic::DynamicRows;
 use crate::state::{DynamicTable, NaturalKey, Row};
 use crate::wire::{DynamicStruct, StructReader};
 

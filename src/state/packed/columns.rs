@@ -90,19 +90,24 @@ impl PartialEq for ColumnOwner {
     }
 }
 
-impl State {
+/// Methods of [`State`] that only Hollowcast's own crates use.
+pub trait StateColumns {
     /// Returns the size of the columns that filters have built. It is a part of [`State::resident_bytes`].
-    #[doc(hidden)]
     #[must_use]
-    pub fn column_bytes(&self) -> u64 {
+    fn column_bytes(&self) -> u64;
+
+    /// Returns the owner of the columns of each table, also if it has none yet.
+    #[must_use]
+    fn column_owners(&self) -> Vec<ColumnOwner>;
+}
+
+impl StateColumns for State {
+    fn column_bytes(&self) -> u64 {
         let shards = self.tables.iter().flat_map(|table| table.packed_shards());
         shards.map(|(_, packed)| packed.columns.bytes()).sum()
     }
 
-    /// Returns the owner of the columns of each table, also if it has none yet.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn column_owners(&self) -> Vec<ColumnOwner> {
+    fn column_owners(&self) -> Vec<ColumnOwner> {
         self.tables.iter().map(|table| ColumnOwner(Arc::downgrade(&table.base))).collect()
     }
 }

@@ -5,7 +5,7 @@
 
 mod buffer;
 mod column;
-mod columns;
+pub(crate) mod columns;
 mod deferred;
 mod keys;
 mod packing;
@@ -33,6 +33,7 @@ use super::base::Shard;
 use super::{Row, Section, State, Table};
 use crate::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
 use crate::segment::Segment;
+use crate::state::packed::columns::StateColumns;
 use crate::wire::{StructReader, WireError, prefetch_values};
 
 /// The packed form of a shard.
@@ -46,22 +47,6 @@ pub(super) struct Packed {
 }
 
 impl<'s> Row<'s> {
-    /// Tells whether the record has a packed form, so that reading it in place may wait for the disk.
-    #[doc(hidden)]
-    #[inline(always)]
-    #[must_use]
-    pub fn is_packed(&self) -> bool {
-        self.place().0.packed().is_some()
-    }
-
-    /// Returns a value that tells the rows of a state apart, without reading them. Rows of one section sort in their order.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn identity(&self) -> (usize, u32) {
-        let (records, slot) = self.place();
-        (std::ptr::from_ref(records).addr(), slot)
-    }
-
     /// Unpacks the row into `buffer`. Returns false if it must be read in place.
     #[inline(always)]
     pub(super) fn unpack(self, wanted: &Wanted, buffer: &mut UnpackedRow) -> bool {
@@ -80,14 +65,6 @@ impl<'s> Row<'s> {
         }
         buffer.mark_as_damaged();
         self.lacks_plain_form()
-    }
-
-    /// Tells whether [`Row::reader`] would first unpack the whole shard.
-    #[doc(hidden)]
-    #[inline]
-    #[must_use]
-    pub fn lacks_plain_form(&self) -> bool {
-        self.place().0.section_if_present().is_none()
     }
 
     /// Returns the whole record, in `buffer` if it is packed.
@@ -114,12 +91,74 @@ impl<'s> Row<'s> {
         }
     }
 
+    #[inline(never)]
+    fn with_unpacked<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+        with_buffer(|buffer| read(self.read_pointers(wanted, buffer)))
+    }
+}
+
+/// Methods of [`Row`] that only Hollowcast's own crates use.
+pub trait PackedRow {
+    /// Tells whether the record has a packed form, so that reading it in place may wait for the disk.
+    #[must_use]
+    fn is_packed(&self) -> bool;
+
+    /// Returns a value that tells the rows of a state apart, without reading them. Rows of one section sort in their order.
+    #[must_use]
+    fn identity(&self) -> (usize, u32);
+
+    /// Tells whether [`Row::reader`] would first unpack the whole shard.
+    #[must_use]
+    fn lacks_plain_form(&self) -> bool;
+
     /// Passes the record to `read` if it passes `test`, for a loop over neighbouring or prefetched rows.
     ///
     /// The test sees at least the `tested` pointers. The `wanted` ones are unpacked in the same pass, if it holds.
-    #[doc(hidden)]
+    fn read_if<R, E: From<WireError>>(
+        self,
+        tested: &Wanted,
+        test: impl Fn(StructReader<'_>) -> Result<bool, E>,
+        wanted: &Wanted,
+        read: impl FnMut(StructReader<'_>) -> R,
+    ) -> Result<Option<R>, E>;
+
+    /// Passes the whole record to `read`.
+    fn with_record<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R;
+
+    /// Passes a record to `read` that has at least the `wanted` pointers.
+    fn with_pointers<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R;
+
+    /// As [`Row::with_pointers`], for a scan. It prefers the plain row, which is faster, but never creates one.
+    fn with_scanned<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R;
+
+    /// As [`Row::with_scanned`], for the whole record.
+    fn with_whole<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R;
+
+    /// Passes a record to `read` that has at least the key.
+    fn with_key<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R;
+
+    /// Begins to load the values of a plain row. A packed row has them within itself.
+    fn prefetch_values(&self);
+}
+
+impl PackedRow for Row<'_> {
     #[inline(always)]
-    pub fn read_if<R, E: From<WireError>>(
+    fn is_packed(&self) -> bool {
+        self.place().0.packed().is_some()
+    }
+
+    fn identity(&self) -> (usize, u32) {
+        let (records, slot) = self.place();
+        (std::ptr::from_ref(records).addr(), slot)
+    }
+
+    #[inline]
+    fn lacks_plain_form(&self) -> bool {
+        self.place().0.section_if_present().is_none()
+    }
+
+    #[inline(always)]
+    fn read_if<R, E: From<WireError>>(
         self,
         tested: &Wanted,
         test: impl Fn(StructReader<'_>) -> Result<bool, E>,
@@ -147,53 +186,36 @@ impl<'s> Row<'s> {
         Ok(test(record)?.then(|| read(record)))
     }
 
-    /// Passes the whole record to `read`.
-    #[doc(hidden)]
     #[inline(always)]
-    pub fn with_record<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+    fn with_record<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R {
         self.with_pointers(&Wanted::ALL, read)
     }
 
-    /// Passes a record to `read` that has at least the `wanted` pointers.
-    #[doc(hidden)]
     #[inline(always)]
-    pub fn with_pointers<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+    fn with_pointers<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
         if self.is_packed() { self.with_unpacked(wanted, read) } else { read(self.reader()) }
     }
 
-    /// As [`Row::with_pointers`], for a scan. It prefers the plain row, which is faster, but never creates one.
-    #[doc(hidden)]
     #[inline(always)]
-    pub fn with_scanned<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+    fn with_scanned<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
         if self.lacks_plain_form() { self.with_unpacked(wanted, read) } else { read(self.reader()) }
     }
 
-    /// As [`Row::with_scanned`], for the whole record.
-    #[doc(hidden)]
     #[inline(always)]
-    pub fn with_whole<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+    fn with_whole<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R {
         self.with_scanned(&Wanted::ALL, read)
     }
 
-    /// Passes a record to `read` that has at least the key.
-    #[doc(hidden)]
     #[inline(always)]
-    pub fn with_key<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+    fn with_key<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R {
         match self.place().0.packed() {
             Some(packed) => self.with_unpacked(&packed.key, read),
             None => read(self.reader()),
         }
     }
 
-    #[inline(never)]
-    fn with_unpacked<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
-        with_buffer(|buffer| read(self.read_pointers(wanted, buffer)))
-    }
-
-    /// Begins to load the values of a plain row. A packed row has them within itself.
-    #[doc(hidden)]
     #[inline(always)]
-    pub fn prefetch_values(&self) {
+    fn prefetch_values(&self) {
         if !self.is_packed() {
             prefetch_values(self.reader());
         }
@@ -201,13 +223,6 @@ impl<'s> Row<'s> {
 }
 
 impl Table {
-    /// Tells whether reading all rows in place would first unpack shards.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn lacks_plain_rows(&self) -> bool {
-        self.published_shards().any(|published| published.plain_if_present().is_none())
-    }
-
     /// Iterates over the shards whose packed rows came first.
     fn published_shards(&self) -> impl Iterator<Item = &PublishedRows> {
         self.base.shards().iter().filter_map(|shard| shard.records.published.as_deref())
@@ -223,6 +238,19 @@ impl Table {
     /// Iterates over the shards that have a packed form.
     pub(super) fn packed_shards(&self) -> impl Iterator<Item = (&Shard, &Packed)> {
         self.base.shards().iter().filter_map(|shard| Some((shard, shard.records.packed()?)))
+    }
+}
+
+/// Methods of [`Table`] that only Hollowcast's own crates use.
+pub trait PackedTable {
+    /// Tells whether reading all rows in place would first unpack shards.
+    #[must_use]
+    fn lacks_plain_rows(&self) -> bool;
+}
+
+impl PackedTable for Table {
+    fn lacks_plain_rows(&self) -> bool {
+        self.published_shards().any(|published| published.plain_if_present().is_none())
     }
 }
 

@@ -17,6 +17,7 @@ use crate::format::sections::packed::{
 use crate::identifiers::{Fingerprint, TypeId};
 use crate::state::records::Records;
 use crate::state::rows_fingerprint::of_own_packed_rows;
+use crate::state::scan::TableScans;
 use crate::state::{Section, State, Table};
 
 const _: () = assert!(FORMAT == 1, "`packing_recipe` names the format");

@@ -8,6 +8,7 @@ use capnp::traits::OwnedStruct;
 use crate::error::Result;
 use crate::format::sections::packed::{UnpackedRow, Wanted};
 use crate::schema::TypeIndex;
+use crate::state::packed::PackedRow;
 use crate::state::wanted::Found;
 use crate::state::{Key, Row, State, Table, TypedTable};
 use crate::wire::{KeyPlan, add_pointers};

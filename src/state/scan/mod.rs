@@ -33,17 +33,25 @@ pub struct ScanPart<'s> {
     dead: &'s SharedBits,
 }
 
-impl Table {
+/// Methods of [`Table`] that only Hollowcast's own crates use.
+pub trait TableScans {
     /// Tells whether some rows are packed, so that a scan should read [`Table::scan_parts`].
-    #[doc(hidden)]
     #[must_use]
-    pub fn has_packed_rows(&self) -> bool {
+    fn has_packed_rows(&self) -> bool;
+
+    /// Returns the same parts as [`Table::parts`], without keeping plain rows in memory or reading them ahead.
+    fn scan_parts(&self) -> impl Iterator<Item = ScanPart<'_>>;
+
+    /// Iterates over the rows of [`Table::scan_parts`], in the order of [`Table::rows`].
+    fn scan_rows(&self) -> impl Iterator<Item = Row<'_>>;
+}
+
+impl TableScans for Table {
+    fn has_packed_rows(&self) -> bool {
         self.packed_shards().next().is_some()
     }
 
-    /// Returns the same parts as [`Table::parts`], without keeping plain rows in memory or reading them ahead.
-    #[doc(hidden)]
-    pub fn scan_parts(&self) -> impl Iterator<Item = ScanPart<'_>> {
+    fn scan_parts(&self) -> impl Iterator<Item = ScanPart<'_>> {
         let base = self.base.shards().iter().enumerate().flat_map(move |(number, shard)| {
             let (records, dead) = (&shard.records, &self.slots);
             shard.part_blocks().map(move |blocks| ScanPart {
@@ -61,10 +69,8 @@ impl Table {
         }))
     }
 
-    /// Iterates over the rows of [`Table::scan_parts`], in the order of [`Table::rows`].
-    #[doc(hidden)]
     #[inline]
-    pub fn scan_rows(&self) -> impl Iterator<Item = Row<'_>> {
+    fn scan_rows(&self) -> impl Iterator<Item = Row<'_>> {
         self.scan_parts().flat_map(|part| part.rows(part.clone().live_blocks()))
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{ColumnTest, FieldColumns, ScanPart};
 use crate::state::Row;
+use crate::state::row::PrefetchRow;
 
 /// Rows are prefetched if at most one in so many slots is selected. The processor finds denser ones by itself.
 const SPARSE: u64 = 16;

@@ -130,6 +130,7 @@ mod tests {
     use super::*;
     use crate::store::StoreError;
     use crate::store::cloud::options::once;
+    use crate::store::error::NewStoreError;
 
     /// Redirects each request whose host lacks the region, and records the hosts. It opens no connection.
     #[derive(Clone, Debug)]

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::error::{Classify, ErrorKind};
+use crate::store::dataset::DatasetInternals;
 use crate::store::{Dataset, Store};
 
 /// With keys, no client looks for credentials elsewhere.

@@ -11,6 +11,7 @@ use crate::identifiers::Version;
 use crate::loader::transfer::TransferError;
 use crate::loader::{Blob, LoadError, Loaded, Route, VersionLoader};
 use crate::log::LogEntry;
+use crate::store::objects::DatasetObjects;
 use crate::store::{ObjectName, REQUESTS};
 
 /// Maximum size of the deltas that are fetched together, in bytes. They lie in a temporary folder until they are applied.

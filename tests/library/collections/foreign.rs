@@ -2,7 +2,7 @@
 
 use hollowcast::collections::{MapView, SetView};
 use hollowcast::dynamic::{DynamicValue, RecordBuilder};
-use hollowcast::wire::ElementSize;
+use hollowcast::internal::wire::ElementSize;
 use proptest::prelude::*;
 
 use super::message::Record;
@@ -65,12 +65,13 @@ fn many_pointers_to_the_same_words_are_refused_before_sorting() {
             words[first] -= u64::from(POINTERS) << 35;
         }
         let schema = hollowcast::schema::Schema::of::<sets::Owned>().unwrap();
-        let plans = hollowcast::wire::CopyPlans::new(&schema);
+        let plans = hollowcast::internal::wire::CopyPlans::new(&schema);
         plans.copy_words(schema.types()[0].structure, &words, &mut Vec::new()).unwrap_err()
     };
     for (error, path) in [(refused(8, false), "Sets.texts"), (refused(9, true), "Sets.blobs")] {
         assert_eq!(error.path, path);
-        let is_bounded = matches!(error.problem, hollowcast::wire::CopyProblem::TooManyVisits { .. });
+        let is_bounded =
+            matches!(error.problem, hollowcast::internal::wire::CopyProblem::TooManyVisits { .. });
         assert!(is_bounded, "{error}");
     }
 }
@@ -102,7 +103,7 @@ proptest! {
 }
 
 fn search_sets(record: &Record) -> Option<bool> {
-    if hollowcast::wire::StructReader::root(&record.words).is_err() {
+    if hollowcast::internal::wire::StructReader::root(&record.words).is_err() {
         return None;
     }
     let texts = SetView::of(record.dynamic(), "texts").ok()??;
@@ -111,7 +112,7 @@ fn search_sets(record: &Record) -> Option<bool> {
 }
 
 fn search_map(record: &Record) -> Option<bool> {
-    if hollowcast::wire::StructReader::root(&record.words).is_err() {
+    if hollowcast::internal::wire::StructReader::root(&record.words).is_err() {
         return None;
     }
     let names = MapView::of(record.dynamic(), "names").ok()??;

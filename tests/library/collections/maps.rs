@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hollowcast::collections::MapView;
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
-use hollowcast::wire::CopyProblem;
+use hollowcast::internal::wire::CopyProblem;
 use proptest::prelude::*;
 
 use super::message::Record;
@@ -14,7 +14,7 @@ fn names(entries: &[(&str, &str)]) -> Record {
     try_names(entries).unwrap()
 }
 
-fn try_names(entries: &[(&str, &str)]) -> Result<Record, hollowcast::wire::CopyError> {
+fn try_names(entries: &[(&str, &str)]) -> Result<Record, hollowcast::internal::wire::CopyError> {
     Record::of::<maps::Owned>(|mut record| {
         let mut list = record.reborrow().init_names(entries.len() as u32);
         for ((language, text), index) in entries.iter().zip(0..) {

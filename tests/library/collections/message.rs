@@ -6,7 +6,7 @@ use capnp::message::{Builder, HeapAllocator, Reader, ReaderOptions, SegmentArray
 use capnp::traits::Owned;
 use hollowcast::Schema;
 use hollowcast::dynamic::DynamicStruct;
-use hollowcast::wire::{CopyError, CopyPlans, StructReader};
+use hollowcast::internal::wire::{CopyError, CopyPlans, StructReader};
 
 /// A canonical message and its schema.
 pub(crate) struct Record {

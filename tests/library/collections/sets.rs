@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use hollowcast::collections::{CollectionError, SetView};
 use hollowcast::dynamic::DynamicValue;
-use hollowcast::wire::CopyProblem;
+use hollowcast::internal::wire::CopyProblem;
 use proptest::prelude::*;
 
 use super::message::Record;

@@ -11,12 +11,12 @@ use std::sync::Arc;
 
 use hollowcast::consumer::Memory;
 use hollowcast::environment::{Random, SeededRandom};
-use hollowcast::format::ManifestReference;
 use hollowcast::identifiers::KeySeed;
-use hollowcast::loader::VersionLoader;
+use hollowcast::internal::format::ManifestReference;
+use hollowcast::internal::loader::VersionLoader;
+use hollowcast::internal::wire::KeyPlan;
 use hollowcast::operator::LogEntry;
 use hollowcast::producer::{ChangeWriter, CycleOutcome};
-use hollowcast::wire::KeyPlan;
 use hollowcast::{ErrorKind, Result};
 
 use crate::support::{newest_entry, published};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use hollowcast::environment::{Random, SeededRandom};
-use hollowcast::format::sections::sharding::ShardSizes;
-use hollowcast::loader::Chain;
+use hollowcast::internal::format::sections::sharding::ShardSizes;
+use hollowcast::internal::loader::Chain;
 use hollowcast::producer::distributed::Driver;
 use hollowcast::producer::{
     Compression, CycleOptions, CycleOutcome, Deltas, ProducerBuilder, TransferOptions, Writer,

@@ -6,7 +6,7 @@ mod histories;
 mod sections;
 mod versions;
 
-use hollowcast::format::sections::sharding::ShardSizes;
+use hollowcast::internal::format::sections::sharding::ShardSizes;
 use hollowcast::producer::distributed::Driver;
 use hollowcast::{Error, ErrorKind, Result};
 
@@ -16,7 +16,7 @@ use engine::Input;
 
 /// Runs a test on a paused clock, and on a thread whose sections have about `section_bytes`.
 pub(crate) fn on_one_thread(section_bytes: u64, test: impl AsyncFnOnce() + Send) {
-    hollowcast::on_one_thread(|| {
+    hollowcast::internal::workers::on_one_thread(|| {
         ShardSizes::intend_on_this_thread(section_bytes);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         runtime.unwrap().block_on(test());

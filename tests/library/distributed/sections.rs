@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use hollowcast::ErrorKind;
-use hollowcast::format::{BlobHeader, BlobReference, SectionEntry, SectionKind, head_length};
 use hollowcast::identifiers::{ContentHash, TypeId};
+use hollowcast::internal::format::{BlobHeader, BlobReference, SectionEntry, SectionKind, head_length};
 use hollowcast::producer::distributed::{Driver, Estimate};
 use hollowcast::producer::{CycleOptions, Deltas};
 use object_store::ObjectStoreExt;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use hollowcast::consumer::RefreshRoute;
-use hollowcast::loader::Chain;
-use hollowcast::log::Staging;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::Staging;
 use hollowcast::producer::distributed::{Driver, Task, TaskOptions};
 use hollowcast::producer::{
     Candidate, Check, CountChange, CycleOptions, CycleOutcome, DanglingReferences, Limit, MinimumCount,

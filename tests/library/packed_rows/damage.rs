@@ -1,6 +1,6 @@
 //! Each check of the specification, on sections that are written word by word, and random damage.
 
-use hollowcast::format::sections::packed::{UnpackedRow, Wanted, pack_to_words};
+use hollowcast::internal::format::sections::packed::{UnpackedRow, Wanted, pack_to_words};
 
 use super::{golden, open, random, shapes, shard};
 

@@ -6,15 +6,15 @@ mod tree;
 use std::sync::Arc;
 use std::{fs, io};
 
-use hollowcast::format::sections::message::SectionError;
-use hollowcast::format::sections::packed::{
+use hollowcast::identifiers::KeyHash;
+use hollowcast::internal::format::sections::message::SectionError;
+use hollowcast::internal::format::sections::packed::{
     PackError, PackedRows, StaysPlain, UnpackedRow, Wanted, estimate, pack, pack_to_words,
 };
-use hollowcast::format::sections::rows::RowWidth;
-use hollowcast::format::sections::shard::{ShardRecords, ShardRows};
-use hollowcast::identifiers::KeyHash;
-use hollowcast::segment::Segment;
-use hollowcast::wire::{StructReader, gather};
+use hollowcast::internal::format::sections::rows::RowWidth;
+use hollowcast::internal::format::sections::shard::{ShardRecords, ShardRows};
+use hollowcast::internal::segment::Segment;
+use hollowcast::internal::wire::{StructReader, gather};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use xxhash_rust::xxh3::xxh3_64;

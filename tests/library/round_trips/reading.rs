@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use hollowcast::announce::{Announcement, Bus, InProcessBus};
 use hollowcast::consumer::{ConsumerBuilder, Memory, PollOptions};
-use hollowcast::loader::{Chain, VersionLoader};
-use hollowcast::log::last_entries;
+use hollowcast::internal::loader::{Chain, VersionLoader};
+use hollowcast::internal::log::last_entries;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::ObjectName;
 use hollowcast::producer::{ChangeWriter, Compression};
-use hollowcast::store::ObjectName;
 use hollowcast::tools::{History, HistoryOptions, VerifyOptions, verify};
 use hollowcast::{Consumer, Producer};
 

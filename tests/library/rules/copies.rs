@@ -1,16 +1,16 @@
 //! Copies of a dataset, which share its id and repeat its numbers.
 
-use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::consumer::{ConsumerBuilder, Memory, Wait};
 use hollowcast::fleet::{Fleet, Stuck};
-use hollowcast::loader::Chain;
-use hollowcast::mirror::{Mirror, promote};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::mirror::{Mirror, promote};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::{ObjectKind, ObjectName};
 use hollowcast::rollout::{Controller, Decision};
-use hollowcast::store::{ObjectKind, ObjectName};
 use hollowcast::{Consumer, Dataset, Producer, Store};
 use tokio::time::sleep;
 

@@ -12,9 +12,10 @@ use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
 
 use hollowcast::consumer::Memory;
-use hollowcast::format::{BlobHeader, BlobReference, Codec, SectionEntry, head_length};
 use hollowcast::identifiers::ContentHash;
-use hollowcast::loader::Loaded;
+use hollowcast::internal::format::{BlobHeader, BlobReference, Codec, SectionEntry, head_length};
+use hollowcast::internal::loader::Loaded;
+use hollowcast::internal::prelude::*;
 use hollowcast::operator::LogEntry;
 use hollowcast::producer::{Compression, CycleOptions, Deltas};
 use hollowcast::{Consumer, Error, ErrorKind};

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder, RefreshRoute};
-use hollowcast::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
+use hollowcast::internal::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
+use hollowcast::internal::segment::Segment;
 use hollowcast::producer::{CycleOptions, Deltas};
 use hollowcast::rollout::{Controller, Staging};
-use hollowcast::segment::Segment;
 use hollowcast::tools::Refusal;
 use hollowcast::{Producer, Version};
 use object_store::ObjectStoreExt;

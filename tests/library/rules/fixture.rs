@@ -9,7 +9,7 @@ use object_store::{ObjectStore, ObjectStoreExt};
 
 use hollowcast::consumer::{Compacted, ConsumerBuilder, Memory, PollOptions, Refresh, RefreshListener, Wait};
 use hollowcast::environment::{Environment, PausableClock, SeededRandom};
-use hollowcast::loader::VersionLoader;
+use hollowcast::internal::loader::VersionLoader;
 use hollowcast::producer::{Compression, ProducerBuilder, SnapshotBuilder, TakeoverPolicy};
 use hollowcast::store::RetryOptions;
 use hollowcast::tools::{VerificationReport, VerifyOptions, verify};

@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use hollowcast::consumer::CompactionThresholds;
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{IndexDefinition, IntervalDefinition};
 use hollowcast::{Consumer, Producer};
 

@@ -4,11 +4,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use hollowcast::identifiers::Attempt;
-use hollowcast::loader::{Chain, VersionPages};
-use hollowcast::log::{Log, Pin};
+use hollowcast::internal::loader::{Chain, VersionPages};
+use hollowcast::internal::log::{Log, Pin};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::retention::{Backlog, ShortHistory};
+use hollowcast::internal::store::ObjectName;
 use hollowcast::producer::{CycleOptions, Producer};
-use hollowcast::retention::{Backlog, ShortHistory};
-use hollowcast::store::ObjectName;
 use hollowcast::{ErrorKind, RetentionPolicy, Version};
 use tokio::time::sleep;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hollowcast::consumer::ConsumerBuilder;
-use hollowcast::loader::{Chain, VersionLoader};
+use hollowcast::internal::loader::{Chain, VersionLoader};
 use hollowcast::{Consumer, ErrorKind, Producer};
 use tokio::time::sleep;
 

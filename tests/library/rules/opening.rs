@@ -6,10 +6,10 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use hollowcast::consumer::{Memory, StateDirectoryOptions};
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::store::Writers;
-use hollowcast::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::tools::History;
 use hollowcast::{Consumer, Dataset, ErrorKind, Operator, Producer, Version};
 use object_store::ObjectStoreExt;

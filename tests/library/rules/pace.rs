@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, PollOptions};
 use hollowcast::fleet::Fleet;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::producer::CycleOptions;
 use hollowcast::rollout::{Controller, Decision, Plan};
-use hollowcast::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::{Consumer, Dataset, Operator, Producer, Version};
 use tokio::time::sleep;
 

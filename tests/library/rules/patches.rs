@@ -6,10 +6,10 @@ use std::path::PathBuf;
 
 use object_store::ObjectStoreExt;
 
-use hollowcast::cache::{CacheError, SectionName};
-use hollowcast::format::Manifest;
 use hollowcast::identifiers::ContentHash;
-use hollowcast::loader::{Chain, Loaded, Moved, VersionLoader};
+use hollowcast::internal::cache::{CacheError, SectionName};
+use hollowcast::internal::format::Manifest;
+use hollowcast::internal::loader::{Chain, Loaded, Moved, VersionLoader};
 use hollowcast::producer::{CycleOutcome, Deltas, Publication};
 use hollowcast::{Producer, Version};
 
@@ -289,7 +289,7 @@ mod busy {
         let delta = newest_manifest(&fixture).await.delta.unwrap();
         let object = fixture.objects("deltas").await.remove(0);
         let bytes = fixture.store.inner().get(&object.into()).await.unwrap().bytes().await.unwrap();
-        let header = hollowcast::format::BlobHeader::parse(&bytes, &delta).unwrap();
+        let header = hollowcast::internal::format::BlobHeader::parse(&bytes, &delta).unwrap();
         let parts: Vec<_> =
             header.sections().iter().map(|entry| (entry.id.kind as u16, entry.id.part)).collect();
         assert_eq!(parts, [(4, 0), (4, 1)]);

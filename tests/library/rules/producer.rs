@@ -5,7 +5,7 @@ use std::sync::Barrier;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
 use hollowcast::producer::{CycleOptions, CycleOutcome, Writer};
 use hollowcast::{Error, ErrorKind, Result, Version};
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::Consumer;
+use hollowcast::internal::prelude::*;
 use tokio::time::{sleep, timeout};
 
 use super::fixture::{Events, Fixture, grow};

@@ -5,6 +5,7 @@ use std::fs;
 use std::time::Duration;
 
 use hollowcast::consumer::{ConsumerBuilder, Wait};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Consumer, Producer};
 use tokio::time::{Instant, sleep};
 use xxhash_rust::xxh3::xxh3_64;

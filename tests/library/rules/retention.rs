@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 use object_store::ObjectStoreExt;
 
 use hollowcast::consumer::RefreshRoute;
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
 use hollowcast::operator::LogEntry;
 use hollowcast::retention::RetentionReport;
 use hollowcast::tools::Refusal;
@@ -182,7 +182,9 @@ async fn objects_of_a_failed_attempt_are_deleted_after_the_next_version_r7() {
     let retained = fixture.retention(100).run(&()).await.unwrap();
     let folders: Vec<&str> = retained.objects.iter().map(|object| object.name.kind().folder()).collect();
     assert_eq!(folders, ["manifests", "deltas", "reverse"], "of the failed attempt at version 3");
-    let is_old = |object: &hollowcast::store::ListedObject| left.contains(&format!("places/{}", object.name));
+    let is_old = |object: &hollowcast::internal::store::ListedObject| {
+        left.contains(&format!("places/{}", object.name))
+    };
     assert!(retained.objects.iter().all(is_old));
     assert_eq!(fixture.verify().await.unwrap().versions, 3);
 }

@@ -7,8 +7,8 @@ use object_store::ObjectStoreExt;
 
 use hollowcast::environment::PausableClock;
 use hollowcast::identifiers::Nonce;
-use hollowcast::loader::Chain;
-use hollowcast::log::{EntryKind, Log, LogEntry, LogError, Operation, last_entries};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::{EntryKind, Log, LogEntry, LogError, Operation, last_entries};
 use hollowcast::{RetentionPolicy, Version};
 
 use super::fixture::{Fixture, grow};

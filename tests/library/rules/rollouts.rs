@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use hollowcast::fleet::Fleet;
+use hollowcast::internal::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::producer::{CycleOptions, Memory};
 use hollowcast::rollout::{Check, Controller, Decision, Plan, Staging, Status, Trial, Verdict};
-use hollowcast::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::{Consumer, Dataset, Operator, Producer, Version};
 use tokio::time::{Instant, sleep};
 

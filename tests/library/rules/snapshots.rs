@@ -5,7 +5,7 @@ use std::time::Duration;
 use object_store::ObjectStoreExt;
 
 use hollowcast::dynamic::RecordBuilder;
-use hollowcast::loader::VersionLoader;
+use hollowcast::internal::loader::VersionLoader;
 use hollowcast::operator::EntryKind;
 use hollowcast::producer::{Compression, Deltas, SnapshotBuilder, SnapshotOutcome, Writer};
 use hollowcast::tools::TypeStats;

@@ -6,7 +6,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use hollowcast::consumer::{CompactionThresholds, Memory};
-use hollowcast::producer::{Standby, StandbyListener};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::StandbyListener;
+use hollowcast::producer::Standby;
 use hollowcast::tools::TypeStats;
 use hollowcast::{ErrorKind, Producer, Version};
 

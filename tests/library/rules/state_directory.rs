@@ -5,13 +5,12 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use hollowcast::consumer::{ConsumerBuilder, Memory, StateDirectoryOptions, Wait};
+use hollowcast::consumer::{ConsumerBuilder, StateDirectoryOptions, Wait};
 use hollowcast::state::IndexDefinition;
 use hollowcast::{Consumer, Version};
 
 use super::fixture::{Fixture, grow};
-use super::store::Answer;
-use crate::support::cities::{add_many, cities, schema};
+use crate::support::cities::{add_many, schema};
 use crate::support::published;
 
 pub(super) fn sections(directory: &Path) -> Vec<PathBuf> {

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use hollowcast::consumer::RefreshRoute;
 use hollowcast::environment::PausableClock;
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
 use hollowcast::producer::{CycleOptions, CycleOutcome, Memory, TransferOptions};
 use hollowcast::{ErrorKind, Producer};
 

@@ -1,6 +1,6 @@
 //! The searches in the log for `previous` and for versions that were taken back (semantics 21).
 
-use hollowcast::loader::{Chain, VersionName};
+use hollowcast::internal::loader::{Chain, VersionName};
 use hollowcast::producer::CycleOptions;
 use hollowcast::rollout::Staging;
 use hollowcast::{ErrorKind, Producer, Version};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use hollowcast::consumer::Memory;
 use hollowcast::dynamic::RecordBuilder;
-use hollowcast::loader::VersionLoader;
+use hollowcast::internal::loader::VersionLoader;
 use hollowcast::operator::LogEntry;
 use hollowcast::producer::TakeoverPolicy;
 use hollowcast::schema::DeclaredType;

@@ -8,8 +8,9 @@ use std::sync::Arc;
 
 use hollowcast::ErrorKind::Corrupt;
 use hollowcast::identifiers::ContentHash;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::ObjectName;
 use hollowcast::producer::CycleOptions;
-use hollowcast::store::ObjectName;
 use hollowcast::tools::{VerifyOptions, verify};
 use hollowcast::{Dataset, Version, signing};
 

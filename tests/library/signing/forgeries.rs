@@ -8,10 +8,11 @@ use hollowcast::ErrorKind::{Invalid, Untrusted};
 use hollowcast::announce::Announcement;
 use hollowcast::consumer::LogEntry;
 use hollowcast::identifiers::{Nonce, Sequence};
-use hollowcast::loader::{Chain, VersionLoader};
+use hollowcast::internal::loader::{Chain, VersionLoader};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::ObjectName;
 use hollowcast::producer::{Compression, Memory, SnapshotBuilder};
 use hollowcast::rollout::{Controller, RolloutState};
-use hollowcast::store::ObjectName;
 use hollowcast::{Consumer, Operator, Retention, RetentionPolicy, Version, signing};
 
 use super::site::{OWNER, STRANGER, Site, consumer, entry, fails, producer, publish, served, sign_again};

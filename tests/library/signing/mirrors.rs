@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::identifiers::Sequence;
-use hollowcast::mirror::{Mirror, promote};
-use hollowcast::rules::{self, Rule};
+use hollowcast::internal::mirror::{Mirror, promote};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::rules::{self, Rule};
+use hollowcast::internal::store::ObjectKind;
 use hollowcast::signing::Signer;
-use hollowcast::store::ObjectKind;
 use hollowcast::tools::{VerifyOptions, verify};
 use hollowcast::{ErrorKind, Store};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use hollowcast::ErrorKind::{Conflict, Fenced, Invalid, NotFound, Untrusted};
 use hollowcast::consumer::RefreshRoute;
 use hollowcast::identifiers::Sequence;
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
 use hollowcast::producer::TakeoverPolicy;
 use hollowcast::signing::Signer;
 use hollowcast::tools::{VerifyOptions, verify};

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use hollowcast::Version;
 use hollowcast::consumer::{Memory, Packing};
-use hollowcast::loader::{Chain, Loaded, VersionLoader};
+use hollowcast::internal::loader::{Chain, Loaded, VersionLoader};
 use hollowcast::producer::{CycleOptions, Deltas};
 
 use super::site::{OWNER, Site, consumer, producer, publish, served};

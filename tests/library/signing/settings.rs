@@ -3,7 +3,8 @@
 use std::fs;
 
 use hollowcast::ErrorKind::{Invalid, NotFound, Untrusted};
-use hollowcast::signing::{Signer, key_pair};
+use hollowcast::internal::signing::key_pair;
+use hollowcast::signing::Signer;
 
 use super::site::{OWNER, Site, fails, producer, publish, served};
 

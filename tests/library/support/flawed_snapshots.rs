@@ -3,13 +3,16 @@
 use std::sync::Arc;
 
 use hollowcast::Dataset;
-use hollowcast::format::sections::packed::{PackedRows, pack_to_words};
-use hollowcast::format::sections::shard::ShardRows;
-use hollowcast::format::{BlobHeader, BlobReference, BlobWriter, BlobWriterOptions, SectionDecoder};
 use hollowcast::identifiers::Attempt;
-use hollowcast::log::{AddSnapshot, Log, SnapshotReference, Tail};
-use hollowcast::segment::Segment;
-use hollowcast::wire::{Child, subtree};
+use hollowcast::internal::format::sections::packed::{PackedRows, pack_to_words};
+use hollowcast::internal::format::sections::shard::ShardRows;
+use hollowcast::internal::format::{
+    BlobHeader, BlobReference, BlobWriter, BlobWriterOptions, SectionDecoder,
+};
+use hollowcast::internal::log::{AddSnapshot, Log, SnapshotReference, Tail};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::segment::Segment;
+use hollowcast::internal::wire::{Child, subtree};
 
 /// What is wrong with the first packed shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

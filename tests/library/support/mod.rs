@@ -10,7 +10,7 @@ pub(crate) mod part_sums;
 #[path = "../../../src/waiting.rs"]
 pub(crate) mod waiting;
 
-use hollowcast::log::Tail;
+use hollowcast::internal::log::Tail;
 use hollowcast::operator::LogEntry;
 use hollowcast::producer::{CycleOutcome, Publication};
 use hollowcast::{Dataset, Result};

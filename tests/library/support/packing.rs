@@ -2,6 +2,7 @@
 
 use hollowcast::Consumer;
 use hollowcast::consumer::Packing;
+use hollowcast::internal::prelude::*;
 
 use super::waiting::until;
 

@@ -1,8 +1,8 @@
 //! Computes the sums of parts from the definitions in `docs/internals/format.md`.
 
 use hollowcast::identifiers::{Fingerprint, TypeId};
-use hollowcast::loader::Chain;
-use hollowcast::wire::{gather, record_hash};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::wire::{gather, record_hash};
 use hollowcast::{Dataset, Part, State};
 
 /// Checks that the manifest of `state` has the sums of its records for `count` parts and for each smaller number, and for no larger one.

@@ -8,8 +8,9 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
 use hollowcast::identifiers::Sequence;
-use hollowcast::log::{LogEntry, ManifestReference, StoredEntry, Tail};
-use hollowcast::store::ObjectName;
+use hollowcast::internal::log::{LogEntry, ManifestReference, StoredEntry, Tail};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::ObjectName;
 use hollowcast::{Dataset, Version};
 
 /// Pause between two reads of the log.

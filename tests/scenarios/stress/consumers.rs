@@ -8,7 +8,7 @@ use tokio::task::JoinHandle;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, PollOptions, Refresh, RefreshListener};
 use hollowcast::environment::Environment;
-use hollowcast::log::Tail;
+use hollowcast::internal::log::Tail;
 use hollowcast::{Consumer, Dataset};
 
 use super::Site;

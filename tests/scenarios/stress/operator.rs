@@ -7,7 +7,7 @@ use anyhow::Result;
 use tokio::task::JoinSet;
 
 use hollowcast::environment::Environment;
-use hollowcast::loader::Chain;
+use hollowcast::internal::loader::Chain;
 use hollowcast::producer::TakeoverPolicy;
 use hollowcast::tools::{VerifyOptions, verify};
 use hollowcast::{ErrorKind, Operator, Retention, RetentionPolicy, Version};

@@ -10,6 +10,7 @@ use futures::TryStreamExt;
 
 use hollowcast::consumer::Refresh;
 use hollowcast::identifiers::Sequence;
+use hollowcast::internal::prelude::*;
 use hollowcast::{Dataset, ErrorKind, State, Version};
 
 use super::auditor::Audit;

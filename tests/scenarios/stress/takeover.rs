@@ -8,7 +8,7 @@ use rustix::process::Signal;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::Child;
 
-use hollowcast::log::{EntryKind, Tail};
+use hollowcast::internal::log::{EntryKind, Tail};
 
 use super::Site;
 use super::producers::{self, signal};

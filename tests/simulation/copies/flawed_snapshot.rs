@@ -5,6 +5,7 @@ use std::fs;
 use hollowcast::Consumer;
 use hollowcast::consumer::{Memory, Wait};
 use hollowcast::environment::Environment;
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::Staging;
 use tokio::time::sleep;
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use std::{fmt, fs};
 
 use hollowcast::consumer::{CompactionThresholds, Memory, PollOptions, RefreshListener, StateChange, Wait};
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{IndexDefinition, IndexValue, RowBuffer};
 use hollowcast::{Consumer, Dataset, Error, State};
 use tokio::time::{Instant, sleep};

@@ -10,8 +10,9 @@ use std::time::Duration;
 
 use hollowcast::environment::Environment;
 use hollowcast::fleet::Fleet;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::faulty;
 use hollowcast::rollout::{Controller, Decision, Staging};
-use hollowcast::store::faulty;
 use hollowcast::{Dataset, Operator, Store};
 use tokio::time::{Instant, sleep};
 

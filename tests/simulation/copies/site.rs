@@ -7,10 +7,10 @@ use std::time::Duration;
 use futures::TryStreamExt;
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::environment::Environment;
-use hollowcast::mirror::{Mirror, promote};
+use hollowcast::internal::mirror::{Mirror, promote};
+use hollowcast::internal::store::faulty::{Faults, FaultyStore};
 use hollowcast::producer::{CycleOptions, Deltas, Memory, TakeoverPolicy};
 use hollowcast::rollout::Staging;
-use hollowcast::store::faulty::{Faults, FaultyStore};
 use hollowcast::{Dataset, Producer, Store, Version};
 use object_store::{ObjectStore, ObjectStoreExt};
 

@@ -3,11 +3,13 @@
 use futures::TryStreamExt;
 use hollowcast::Producer;
 use hollowcast::identifiers::{Nonce, Sequence};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::signing::key_pair;
+use hollowcast::internal::store::ObjectName;
+use hollowcast::internal::store::faulty::FaultyStore;
 use hollowcast::operator::{LogEntry, Target};
 use hollowcast::producer::{CycleOptions, Memory, TakeoverPolicy};
-use hollowcast::signing::{Signer, key_pair};
-use hollowcast::store::ObjectName;
-use hollowcast::store::faulty::FaultyStore;
+use hollowcast::signing::Signer;
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
 

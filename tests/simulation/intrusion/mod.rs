@@ -13,8 +13,8 @@ use std::time::Duration;
 use futures::FutureExt;
 use hollowcast::consumer::{Memory, PollOptions, RefreshListener, StateChange, Wait};
 use hollowcast::identifiers::Sequence;
+use hollowcast::internal::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::signing::Signed;
-use hollowcast::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::{Consumer, Dataset, Error, ErrorKind, State};
 use tokio::time::sleep;
 
@@ -42,7 +42,7 @@ pub(crate) fn on_simulated_time<T: Send, F: Future<Output = T>>(
     what: &str,
     play: fn(u64) -> F,
 ) -> T {
-    let outcome = hollowcast::on_one_thread(|| {
+    let outcome = hollowcast::internal::workers::on_one_thread(|| {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         runtime.expect("a runtime").block_on(AssertUnwindSafe(play(seed)).catch_unwind())
     });

@@ -8,12 +8,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use hollowcast::identifiers::{ContentHash, Sequence};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::signing::key_pair;
+use hollowcast::internal::store::faulty::{self, FaultyStore};
+use hollowcast::internal::store::{ObjectKind, ObjectName};
 use hollowcast::operator::LogEntry;
 use hollowcast::producer::{CycleOptions, Memory, TakeoverPolicy};
 use hollowcast::rollout::Staging;
-use hollowcast::signing::{Signer, key_pair};
-use hollowcast::store::faulty::{self, FaultyStore};
-use hollowcast::store::{ObjectKind, ObjectName};
+use hollowcast::signing::Signer;
 use hollowcast::{Dataset, Operator, Producer, Result, Retention, RetentionPolicy, Version};
 
 use super::{Content, RINGS, connect};

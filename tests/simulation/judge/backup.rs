@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use hollowcast::store::ObjectName;
+use hollowcast::internal::store::ObjectName;
 
 use super::Judge;
 use super::chain::Link;

@@ -1,6 +1,6 @@
 //! Checks that the log is a single chain: each entry follows from the one before by the rules of `docs/internals/commit-protocol.md`.
 
-use hollowcast::log::{EntryKind, HoldReason, LogEntry, RolloutState, StoredEntry, Target};
+use hollowcast::internal::log::{EntryKind, HoldReason, LogEntry, RolloutState, StoredEntry, Target};
 use tokio::time::Instant;
 
 use super::Judge;

@@ -11,9 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use hollowcast::log::{LogEntry, RolloutState};
-use hollowcast::store::ObjectName;
-use hollowcast::store::faulty::Event;
+use hollowcast::internal::log::{LogEntry, RolloutState};
+use hollowcast::internal::store::ObjectName;
+use hollowcast::internal::store::faulty::Event;
 use object_store::path::Path;
 
 pub(crate) use backup::Backup;

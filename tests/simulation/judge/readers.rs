@@ -1,9 +1,9 @@
 //! No consumer leaves the targets of its ring, goes back in the log, shows a torn state, or confirms other content than the store's.
 
 use hollowcast::consumer::Refresh;
-use hollowcast::format::ManifestReference;
 use hollowcast::identifiers::DatasetId;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::format::ManifestReference;
+use hollowcast::internal::log::LogEntry;
 use hollowcast::rollout::Place;
 use hollowcast::{State, Version};
 

@@ -1,7 +1,7 @@
 //! A version that was taken back stays taken back. The judge replays the whole log, where the library searches it.
 
 use hollowcast::Version;
-use hollowcast::log::{EntryKind, LogEntry, RolloutState};
+use hollowcast::internal::log::{EntryKind, LogEntry, RolloutState};
 
 use super::Judge;
 

@@ -1,9 +1,9 @@
 //! Each version has the content that its producer stated, and stays loadable while it is kept.
 
-use hollowcast::format::{Manifest, Tags};
-use hollowcast::log::LogEntry;
+use hollowcast::internal::format::{Manifest, Tags};
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::store::ObjectName;
 use hollowcast::producer::CycleOptions;
-use hollowcast::store::ObjectName;
 use hollowcast::{State, Version};
 
 use super::Judge;

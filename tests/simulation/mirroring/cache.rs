@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use hollowcast::store::WebServer;
-use hollowcast::store::faulty::FaultyStore;
+use hollowcast::internal::store::WebServer;
+use hollowcast::internal::store::faulty::FaultyStore;
 use object_store::memory::InMemory;
 use object_store::path::Path;
 use object_store::{GetOptions, GetResult, ObjectStore, ObjectStoreExt};

@@ -5,10 +5,10 @@ use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use futures::{FutureExt, TryStreamExt};
-use hollowcast::format::Manifest;
 use hollowcast::identifiers::Sequence;
-use hollowcast::log::{LogEntry, TailObject};
-use hollowcast::store::faulty::{Event, FaultyStore};
+use hollowcast::internal::format::Manifest;
+use hollowcast::internal::log::{LogEntry, TailObject};
+use hollowcast::internal::store::faulty::{Event, FaultyStore};
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
 

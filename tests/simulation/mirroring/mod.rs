@@ -11,7 +11,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use hollowcast::consumer::{Memory, PollOptions, RefreshListener, StateChange, Wait};
-use hollowcast::store::faulty::{self, Faults, FaultyStore};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::tools::{VerifyOptions, verify};
 use hollowcast::{Consumer, Dataset, Store};
 use tokio::time::sleep;

@@ -10,12 +10,15 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::identifiers::{ContentHash, Nonce, Sequence};
+use hollowcast::internal::mirror;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::signing::key_pair;
+use hollowcast::internal::store::faulty::FaultyStore;
 use hollowcast::operator::{LogEntry, Target};
 use hollowcast::producer::{CycleOptions, Memory, TakeoverPolicy};
 use hollowcast::rollout::Staging;
-use hollowcast::signing::{Signer, key_pair};
-use hollowcast::store::faulty::FaultyStore;
-use hollowcast::{Dataset, Operator, Producer, Retention, RetentionPolicy, Version, mirror};
+use hollowcast::signing::Signer;
+use hollowcast::{Dataset, Operator, Producer, Retention, RetentionPolicy, Version};
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
 

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use hollowcast::ErrorKind;
-use hollowcast::mirror::{Mirror, is_refusal};
-use hollowcast::store::faulty::{self, Event, Faults, FaultyStore};
+use hollowcast::internal::mirror::{Mirror, is_refusal};
+use hollowcast::internal::store::faulty::{self, Event, Faults, FaultyStore};
 use hollowcast::{Dataset, Store};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;

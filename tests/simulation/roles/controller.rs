@@ -1,6 +1,7 @@
 //! Judges rollouts by the reports of consumers, and by a check with random verdicts.
 
 use async_trait::async_trait;
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::{Check, Controller, Trial, Verdict};
 
 use crate::process::Process;

@@ -2,8 +2,9 @@
 
 use std::time::UNIX_EPOCH;
 
-use hollowcast::loader::VersionName;
-use hollowcast::log::{LogError, RolloutError};
+use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::log::{LogError, RolloutError};
+use hollowcast::internal::prelude::*;
 use hollowcast::operator::OperatorOutcome;
 use hollowcast::rollout::{Plan, Staging};
 use hollowcast::{Error, Operator, Result, Version};

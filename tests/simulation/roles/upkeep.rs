@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hollowcast::loader::VersionLoader;
+use hollowcast::internal::loader::VersionLoader;
 use hollowcast::producer::{Compression, Memory, SnapshotBuilder, SnapshotOutcome};
 use hollowcast::{Retention, RetentionPolicy};
 

@@ -13,7 +13,7 @@ use std::thread;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Result, ensure};
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use rdkafka::bindings::rd_kafka_oauthbearer_set_token;
 use rdkafka::types::RDKafkaRespErr;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use hollowcast::Schema;
+use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::{StructIndex, Type};
-use hollowcast::unfilled::StoredField;
 
 use super::kind::Kind;
 

@@ -5,10 +5,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use anyhow::{Result, anyhow};
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::producer::{ChangeWriter, Writer};
 use hollowcast::schema::Type;
 use hollowcast::schema::infer::{Inference, LabelChange};
-use hollowcast::unfilled::FieldsByType;
 use hollowcast::{ErrorKind, Schema, State};
 use hollowcast_records::ingest::json_lines::JsonParser;
 use hollowcast_records::ingest::{EncodeOptions, KeyParser};

@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use anyhow::Result;
-use hollowcast::format::Tags;
-use hollowcast::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
+use hollowcast::internal::format::Tags;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
 use hollowcast::{Error, ErrorKind, Schema, State};
 use hollowcast_records::ingest::json_lines::JsonParser;
 use hollowcast_runtime::feed::{CopyAgain, fill_advice};

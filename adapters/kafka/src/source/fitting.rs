@@ -4,10 +4,9 @@ use std::borrow::Cow;
 
 use anyhow::Result;
 use hollowcast::advice::{self, Advice, Term, command_line};
+use hollowcast::internal::schema::infer::{Rejection, infer_from_messages};
 use hollowcast::schema::Schema;
-use hollowcast::schema::infer::{
-    Inference, InferenceError, InferenceOptions, ObjectShape, Observed, Place, Rejection, infer_from_messages,
-};
+use hollowcast::schema::infer::{Inference, InferenceError, InferenceOptions, ObjectShape, Observed, Place};
 use hollowcast_records::internal::ObjectObserver;
 
 use super::journal::Span;

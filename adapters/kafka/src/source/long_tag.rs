@@ -1,6 +1,6 @@
 //! A text that may be too long for one tag. Its parts are in tags whose names end in 0, 1, 2 and so on.
 
-use hollowcast::format::{MAX_TEXT_LENGTH, Tags};
+use hollowcast::internal::format::{MAX_TEXT_LENGTH, Tags};
 
 /// Joins the parts. The text is empty if there are none.
 pub(super) fn read(tags: &Tags, prefix: &str) -> String {

@@ -1,7 +1,8 @@
 //! Makes room for null in a list, which inference refuses. A list of texts can hold it, and any other new column becomes JSON.
 
 use hollowcast::Schema;
-use hollowcast::schema::infer::{ColumnLabel, InferenceError, ObjectShape, Place, Rejection, Shape, Side};
+use hollowcast::internal::schema::infer::Rejection;
+use hollowcast::schema::infer::{ColumnLabel, InferenceError, ObjectShape, Place, Shape, Side};
 use hollowcast::schema::{Logical, Type};
 
 use super::columns;

@@ -7,9 +7,9 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, bail};
 use hollowcast::advice::escaped;
-use hollowcast::loader::Chain;
-use hollowcast::producer::Remembered;
-use hollowcast::unfilled::FieldsByType;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::{Dataset, Error, ErrorKind};
 
 use super::message::Message;

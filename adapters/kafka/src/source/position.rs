@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::SystemTime;
 
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
 
 use super::setup::Topic;
 
@@ -84,7 +84,7 @@ impl fmt::Display for Position {
 
 #[cfg(test)]
 mod tests {
-    use hollowcast::format::MAX_TEXT_LENGTH;
+    use hollowcast::internal::format::MAX_TEXT_LENGTH;
     use hollowcast::schema::infer::InferenceOptions;
 
     use super::*;

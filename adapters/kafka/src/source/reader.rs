@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail, ensure};
 use futures::StreamExt;
 use futures::stream::BoxStream;
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use hollowcast_runtime::feed::CopyAgain;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};

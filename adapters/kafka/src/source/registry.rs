@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use hollowcast::error::without_secrets;
+use hollowcast::internal::store::Proxy;
 use hollowcast::schema::Logical;
-use hollowcast::store::Proxy;
 use reqwest::{Client, StatusCode, Url};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

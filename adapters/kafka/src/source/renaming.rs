@@ -5,7 +5,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hollowcast::Schema;
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
 use hollowcast_records::ingest::json_lines::{JsonParser, Members, Value};
 use hollowcast_runtime::feed::{Fill, TypeFills};
 use xxhash_rust::xxh3::xxh3_64;

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use anyhow::Result;
 use hollowcast::State;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::StructIndex;
 use hollowcast::state::Table;
 use hollowcast::tools::json::JsonPrinter;

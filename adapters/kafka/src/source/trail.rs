@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, UNIX_EPOCH};
 
-use hollowcast::format::{MAX_TAGS, Tags};
+use hollowcast::internal::format::{MAX_TAGS, Tags};
 use serde::{Deserialize, Serialize};
 
 use super::long_tag;

@@ -6,7 +6,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};
 
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
 
 use super::kind::Kind;
 use super::position::CLUSTER_TAG;

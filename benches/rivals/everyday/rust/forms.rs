@@ -7,8 +7,9 @@ use std::hint::black_box;
 use std::path::Path;
 use std::time::Duration;
 
-use hollowcast::cache::Memory;
 use hollowcast::consumer::Packing;
+use hollowcast::internal::cache::Memory;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::TypeIndex;
 use hollowcast::{Consumer, Dataset, Record, State};
 use hollowcast_records::filter::Query;

@@ -14,7 +14,7 @@ use std::error::Error;
 use std::fs;
 use std::path::Path;
 
-use hollowcast::cache::Memory;
+use hollowcast::internal::cache::Memory;
 use hollowcast::state::FromRow;
 use hollowcast::{Consumer, Dataset};
 

@@ -14,6 +14,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use hollowcast::internal::prelude::*;
 use hollowcast_measure::dataset::Setup;
 use hollowcast_measure::generator::{Movie, Stream};
 use hollowcast_measure::own_memory::own_memory;

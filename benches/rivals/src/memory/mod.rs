@@ -7,8 +7,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::{gather, row_equals};
 use hollowcast::state::RowBuffer;
-use hollowcast::wire::{gather, row_equals};
 use hollowcast_measure::dataset::{CHANGED, Setup};
 use hollowcast_measure::generator::{Movie, Stream};
 use hollowcast_measure::movies_capnp::movie;

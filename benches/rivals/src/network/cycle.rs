@@ -6,6 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use hollowcast::Dataset;
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{IndexDefinition, IndexValue};
 use hollowcast_measure::dataset::{CHANGED, consumer_builder};
 use hollowcast_measure::generator::Movie;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use hollowcast::consumer::{ConsumerBuilder, Packing};
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{IndexDefinition, TypedIndex, TypedTable};
 use hollowcast::{Consumer, Dataset, Operator, Record, State};
 use hollowcast_measure::dataset::{Setup, consumer_builder, published};

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use hollowcast::cache::{Memory, StateDirectoryOptions};
 use hollowcast::environment::Environment;
+use hollowcast::internal::cache::{Memory, StateDirectoryOptions};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::time::{sleep, timeout};

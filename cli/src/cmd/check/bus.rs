@@ -5,8 +5,9 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::Result;
 use futures::future::maybe_done;
-use hollowcast::announce::{AnnounceError, Announcement, AnnouncementWatcher, Bus, FLUSH_TIMEOUT};
+use hollowcast::announce::{AnnounceError, Announcement, AnnouncementWatcher, Bus};
 use hollowcast::identifiers::{Attempt, Sequence};
+use hollowcast::internal::announce::FLUSH_TIMEOUT;
 use hollowcast::store::StoreError;
 use hollowcast::{Dataset, Version};
 use tokio::time::timeout;

@@ -11,7 +11,8 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::fleet::Fleet;
-use hollowcast::mirror::MirrorStatus;
+use hollowcast::internal::mirror::MirrorStatus;
+use hollowcast::internal::prelude::*;
 use hollowcast::store::RetryOptions;
 use serde_json::json;
 

@@ -3,8 +3,10 @@
 use anyhow::Result;
 use hollowcast::Dataset;
 use hollowcast::fleet::{Fleet, Report};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::{ObjectKind, ObjectName};
 use hollowcast::rollout::{Plan, Status};
-use hollowcast::store::{ObjectKind, ObjectName, StoreError};
+use hollowcast::store::StoreError;
 
 use super::right;
 use super::store::{CONTENT, NewFolders};

@@ -7,9 +7,11 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use hollowcast::Dataset;
 use hollowcast::identifiers::Attempt;
-use hollowcast::loader::Chain;
-use hollowcast::log::LogEntry;
-use hollowcast::store::{ObjectKind, ObjectName, StoreError, probe_create_if_absent};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::{ObjectKind, ObjectName, probe_create_if_absent};
+use hollowcast::store::StoreError;
 use object_store::{MultipartUpload, ObjectStoreExt};
 
 use super::right;

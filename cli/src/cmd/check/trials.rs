@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hollowcast::Dataset;
-use hollowcast::mirror::MirrorStatus;
+use hollowcast::internal::mirror::MirrorStatus;
 use hollowcast::store::StoreError;
 use serde::Serialize;
 
@@ -124,6 +124,8 @@ fn key_permission(answer: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use hollowcast::internal::prelude::*;
+
     use super::*;
     use crate::cmd::check::right;
 

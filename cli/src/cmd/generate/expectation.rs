@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
+use hollowcast::internal::unfilled::fields_of;
 use hollowcast::schema::{Schema, Type};
-use hollowcast::unfilled::fields_of;
 use hollowcast_records::internal::describe::fields::VersionFields;
 
 use super::model::{Member, Model, Shape};

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
-use hollowcast::loader::VersionName;
+use hollowcast::internal::loader::VersionName;
 use hollowcast::schema::Schema;
 use hollowcast_records::internal::describe::fields::VersionFields;
 
@@ -90,7 +90,7 @@ impl Generate {
         if self.jackson && !matches!(self.language, Language::Java) {
             return Err(Usage("Jackson is a library for Java: omit --jackson".to_owned()).into());
         }
-        hollowcast::store::refuse_foreign_path(&self.out).map_err(hollowcast::Error::from)?;
+        hollowcast::internal::store::refuse_foreign_path(&self.out).map_err(hollowcast::Error::from)?;
         let session = Session::open(&self.dataset.open(common)?, common)?.without_records();
         let loaded = session.load_named(self.version).await?;
         let (unfilled, state) = (expectation::unfilled(&VersionFields::of(&loaded)), loaded.state);

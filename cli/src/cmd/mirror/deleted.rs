@@ -1,6 +1,7 @@
 //! Tells the readers of a mirror which datasets were deleted in the source.
 
-use hollowcast::mirror::{Mirror, MirrorReport, SourceNoteWriter};
+use hollowcast::internal::mirror::{Mirror, MirrorReport, SourceNoteWriter};
+use hollowcast::internal::prelude::*;
 use hollowcast::{Error, ErrorKind, Result, Store};
 use hollowcast_runtime::discovery::Listing;
 

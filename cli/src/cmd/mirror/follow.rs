@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 use anyhow::Result;
 use futures::future::{AbortHandle, abortable};
 use futures::stream::{self, FuturesUnordered, StreamExt};
-use hollowcast::mirror::Mirror;
+use hollowcast::internal::mirror::Mirror;
 use hollowcast::{Dataset, ErrorKind, Store};
 use hollowcast_runtime::discovery::Discovery;
 

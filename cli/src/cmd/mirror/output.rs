@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use hollowcast::Dataset;
-use hollowcast::mirror::MirrorReport;
+use hollowcast::internal::mirror::MirrorReport;
 use serde_json::{Value, json};
 
 use crate::output::{bytes, counted, message, print, print_json, redacted};

@@ -1,7 +1,7 @@
 //! Kafka as the source of `produce`.
 
 use anyhow::Result;
-use hollowcast::cache::StateDirectory;
+use hollowcast::internal::cache::StateDirectory;
 use hollowcast_kafka::internal::{KafkaConfiguration, KafkaSource};
 use hollowcast_runtime::feed::SourceContext;
 use serde::Deserialize;

@@ -4,9 +4,10 @@ use std::path::Path;
 use std::{env, fs, io};
 
 use anyhow::{Context, Result};
-use hollowcast::fleet::Demand;
-use hollowcast::loader::Chain;
-use hollowcast::unfilled::{FieldsByType, filled_fields};
+use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::{FieldsByType, filled_fields};
 use hollowcast::{ErrorKind, State, Version};
 use hollowcast_records::internal::Declarations;
 use hollowcast_records::publication::Draft;

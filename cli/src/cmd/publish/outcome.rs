@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use hollowcast::loader::Chain;
-use hollowcast::log::{FailureCause, LogEntry, LogError, PublishOutcome};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::{FailureCause, LogEntry, LogError, PublishOutcome};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::ProducerError;
 use hollowcast::{Dataset, Error};
 use hollowcast_records::ingest::InputError;

@@ -3,7 +3,8 @@
 use std::env;
 
 use hollowcast::advice::{Message, escaped};
-use hollowcast::log::last_entries;
+use hollowcast::internal::log::last_entries;
+use hollowcast::internal::prelude::*;
 use hollowcast::{Error, ErrorKind, Version};
 use hollowcast_records::internal::FileSearch;
 use hollowcast_records::internal::proposal::{Attempt, FlagAndValue, Proposal};

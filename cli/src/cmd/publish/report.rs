@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hollowcast::advice::escaped;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOutcome, DryRun, ProducerError};
 use hollowcast::tools::Difference;
 use hollowcast_records::internal::shell::for_shell;

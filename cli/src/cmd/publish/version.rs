@@ -4,10 +4,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::format::MAX_LINKS;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::format::MAX_LINKS;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::retention::Backlog;
 use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, DryRun, Producer, ProducerBuilder};
-use hollowcast::retention::Backlog;
 use hollowcast::{Dataset, Schema};
 use hollowcast_records::internal::shell::for_shell;
 use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt, Rules};

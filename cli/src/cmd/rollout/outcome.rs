@@ -2,7 +2,7 @@
 
 use hollowcast::Version;
 use hollowcast::identifiers::Sequence;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
 use hollowcast::rollout::RolloutState;
 
 use crate::describe::holds::DEFAULT_RING;

@@ -3,8 +3,8 @@
 use anyhow::Result;
 use clap::Args;
 use hollowcast::Operator;
-use hollowcast::loader::Chain;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::LogEntry;
 use hollowcast::operator::OperatorOutcome;
 
 use super::plan::PlanArgs;

@@ -4,10 +4,11 @@ use std::collections::HashMap;
 
 use anyhow::Result;
 use hollowcast::Dataset;
-use hollowcast::format::ManifestReference;
 use hollowcast::identifiers::Sequence;
-use hollowcast::loader::ListedVersion;
-use hollowcast::log::{EntryKind, LogEntry};
+use hollowcast::internal::format::ManifestReference;
+use hollowcast::internal::loader::ListedVersion;
+use hollowcast::internal::log::{EntryKind, LogEntry};
+use hollowcast::internal::prelude::*;
 use hollowcast::signing::{self, CheckedEntry};
 
 /// A version usually takes a claim and a commit, and sometimes a snapshot.
@@ -32,7 +33,10 @@ impl Commits {
             return Ok(Self::default());
         }
         let entries = versions.saturating_mul(ENTRIES_OF_A_VERSION).saturating_add(OTHER_ENTRIES);
-        Ok(Self { unread: signing::entry_numbers(dataset, entries).await?, found: HashMap::new() })
+        Ok(Self {
+            unread: hollowcast::internal::signing::entry_numbers(dataset, entries).await?,
+            found: HashMap::new(),
+        })
     }
 
     /// Finds the commits of the next page of versions, and forgets those of newer ones.
@@ -43,7 +47,9 @@ impl Commits {
         while !self.unread.is_empty() && (!is_passed || !self.found.contains_key(&oldest.reference)) {
             let numbers = self.unread.split_off(self.unread.len().saturating_sub(BATCH));
             // The first entry that names a version has published it, so an older one replaces a newer one.
-            for mut checked in signing::entries_at(dataset, &numbers).await?.into_iter().rev() {
+            for mut checked in
+                hollowcast::internal::signing::entries_at(dataset, &numbers).await?.into_iter().rev()
+            {
                 let commit = checked.entry.take().filter(|entry| entry.kind == EntryKind::Commit);
                 if let Some(reference) = commit.and_then(|entry| entry.latest) {
                     is_passed = reference.version < oldest.reference.version;

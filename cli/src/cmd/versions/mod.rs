@@ -8,8 +8,10 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use clap::Args;
 use clap::builder::RangedU64ValueParser;
-use hollowcast::loader::{Chain, ListedVersion, VersionPages};
-use hollowcast::{Version, rules};
+use hollowcast::Version;
+use hollowcast::internal::loader::{Chain, ListedVersion, VersionPages};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::rules;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::describe::listing::Listing;

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, SystemTime};
 
-use hollowcast::format::Manifest;
 use hollowcast::identifiers::Fingerprint;
-use hollowcast::log::{LogEntry, Rollout, RolloutState, SnapshotReference, Target};
-use hollowcast::rules;
+use hollowcast::internal::format::Manifest;
+use hollowcast::internal::log::{LogEntry, Rollout, RolloutState, SnapshotReference, Target};
+use hollowcast::internal::rules;
 use hollowcast::tools::Refusal;
 use serde_json::{Map, Value, json};
 
@@ -209,11 +209,11 @@ impl Listed for Row<'_> {
 mod tests {
     use std::time::SystemTime;
 
-    use hollowcast::format::{BlobReference, ManifestReference, Tags};
     use hollowcast::identifiers::{
         Attempt, ContentHash, DatasetId, Epoch, KeySeed, Nonce, Sequence, Version,
     };
-    use hollowcast::log::{EntryKind, Hold, HoldReason};
+    use hollowcast::internal::format::{BlobReference, ManifestReference, Tags};
+    use hollowcast::internal::log::{EntryKind, Hold, HoldReason};
 
     use super::*;
 
@@ -240,8 +240,8 @@ mod tests {
             writer: "importer@jobs-2".to_owned(),
             message: "nightly import".to_owned(),
             restores: None,
-            patching: hollowcast::format::Patching::default(),
-            parts: hollowcast::format::PartSums::default(),
+            patching: hollowcast::internal::format::Patching::default(),
+            parts: hollowcast::internal::format::PartSums::default(),
         }
     }
 

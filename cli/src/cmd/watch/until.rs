@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use hollowcast::loader::VersionName;
+use hollowcast::internal::loader::VersionName;
 
 /// The version at which `watch` exits.
 #[derive(Clone, Copy, Debug)]

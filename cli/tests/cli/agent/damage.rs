@@ -4,7 +4,7 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use hollowcast::cache::SectionName;
+use hollowcast::internal::cache::SectionName;
 
 use super::{Reader, View};
 use crate::support::Sandbox;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::sync::Arc;
 
-use hollowcast::consumer::{Memory, Meter};
+use hollowcast::consumer::Memory;
+use hollowcast::internal::consumer::Meter;
 use hollowcast::{Consumer, Dataset};
 
 use super::{Reader, publish_next, published};

@@ -2,8 +2,8 @@
 
 use std::fs;
 
+use hollowcast::internal::signing::key_pair;
 use hollowcast::producer::CycleOptions;
-use hollowcast::signing::key_pair;
 use hollowcast::{Dataset, Producer, Schema};
 use hollowcast_records::ingest::Source;
 use hollowcast_records::publication::{Input, InputOptions, Publisher, Typed};

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use hollowcast::signing::key_pair;
+use hollowcast::internal::signing::key_pair;
 
 use super::{OWNER, READER, Site};
 use crate::support::waiting::WithDeadline;

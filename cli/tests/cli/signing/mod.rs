@@ -13,7 +13,7 @@ mod services;
 use std::fs;
 use std::process::Command;
 
-use hollowcast::signing::key_pair;
+use hollowcast::internal::signing::key_pair;
 use serde_json::Value;
 
 use crate::support::waiting::WithDeadline;

@@ -2,8 +2,8 @@
 
 use std::fs;
 
+use hollowcast::internal::signing::key_pair;
 use hollowcast::producer::{CycleOptions, Memory};
-use hollowcast::signing::key_pair;
 use hollowcast::{Dataset, ErrorKind, Producer, Schema};
 use hollowcast_records::publication::obey_stored_rules;
 

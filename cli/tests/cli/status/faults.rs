@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use hollowcast::consumer::PollOptions;
-use hollowcast::loader::Chain;
-use hollowcast::log::{EntryKind, LogEntry, last_entries};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::{EntryKind, LogEntry, last_entries};
 use rustix::process::Signal;
 use tokio::runtime::Runtime;
 

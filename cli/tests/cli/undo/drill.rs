@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use hollowcast::consumer::Memory;
-use hollowcast::loader::{Chain, VersionLoader};
-use hollowcast::log::{EntryKind, last_entries};
+use hollowcast::internal::loader::{Chain, VersionLoader};
+use hollowcast::internal::log::{EntryKind, last_entries};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Consumer, Dataset, State, Version};
 use serde_json::Value;

@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::Path;
 
+use hollowcast::internal::prelude::*;
 use hollowcast::state::CompactionThresholds;
 use hollowcast::{ErrorKind, Record, Result};
 
@@ -107,8 +108,9 @@ async fn a_sort_builds_a_column_only_if_it_skips_many_matches() -> Result<()> {
     let state = consumer.state();
     // With one thread, the second part is scanned after the first.
     let first = |filters: &[&str], field: &str| {
-        let found =
-            hollowcast::on_one_thread(|| query(&state, filters).sort_by(&[field]).unwrap().limit(3).find());
+        let found = hollowcast::internal::workers::on_one_thread(|| {
+            query(&state, filters).sort_by(&[field]).unwrap().limit(3).find()
+        });
         found.map(|found| (ids_of(&found.rows), found.matches))
     };
     assert_eq!(count(&state, &["id<100"]), 100);

@@ -4,6 +4,7 @@ use std::ops::Bound::{Excluded, Included};
 use std::time::Duration;
 
 use hollowcast::consumer::Memory;
+use hollowcast::internal::prelude::*;
 use hollowcast::record::{FieldCondition, Readable};
 use hollowcast::{ErrorKind, Producer, Record, Result, Schema, State};
 use rust_decimal::Decimal;

@@ -5,6 +5,7 @@ mod conditions;
 mod model;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Packing};
+use hollowcast::internal::prelude::*;
 use hollowcast::record::{FieldCondition, Keyed};
 use hollowcast::schema::TypeIndex;
 use hollowcast::state::{Row, RowBuffer};

@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
 use std::ops::RangeBounds;
 
-use hollowcast::format::sections::sharding::ShardSizes;
+use hollowcast::internal::format::sections::sharding::ShardSizes;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::TypeIndex;
 use hollowcast::state::CompactionThresholds;
 use hollowcast::{Producer, Record, Result, State};
@@ -359,7 +360,7 @@ async fn run_history(seed: u64, records: u32) -> Result<()> {
 
 /// Runs a history on one thread, whose shards have about `shard_bytes` of plain rows.
 fn check_history(seed: u64, records: u32, shard_bytes: u64) -> Result<()> {
-    hollowcast::on_one_thread(|| {
+    hollowcast::internal::workers::on_one_thread(|| {
         ShardSizes::intend_on_this_thread(shard_bytes);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.unwrap().block_on(Box::pin(run_history(seed, records)))

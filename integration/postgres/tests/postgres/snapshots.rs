@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use hollowcast::Version;
-use hollowcast::wire::DynamicValue;
+use hollowcast::internal::wire::DynamicValue;
 use hollowcast_postgres_trials::{Server, Session, Site, until};
 use hollowcast_processes::with_servers;
 

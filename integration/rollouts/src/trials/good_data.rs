@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use fastrand::Rng;
 use hollowcast::ErrorKind;
+use hollowcast::internal::store::faulty::{Faults, FaultyStore};
 use hollowcast::rollout::RolloutState;
-use hollowcast::store::faulty::{Faults, FaultyStore};
 use tokio::time::sleep;
 
 use crate::Options;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use futures::{StreamExt, TryStreamExt};
 use hollowcast::fleet::Fleet;
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::Staging;
 use object_store::ObjectStore;
 use tokio::time::{Instant, sleep};

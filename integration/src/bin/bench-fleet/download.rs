@@ -9,7 +9,8 @@ use anyhow::Result;
 use futures::{StreamExt, TryStreamExt, stream};
 use hollowcast::Dataset;
 use hollowcast::consumer::TransferOptions;
-use hollowcast::store::ObjectName;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::ObjectName;
 use object_store::{GetOptions, GetRange, ObjectStore};
 
 #[derive(clap::Args)]

@@ -7,9 +7,10 @@ use anyhow::{Context, Result};
 use futures::TryStreamExt;
 use hollowcast::Dataset;
 use hollowcast::announce::{Announcement, Bus};
-use hollowcast::format::MAX_MANIFEST_LENGTH;
 use hollowcast::identifiers::{Sequence, Version};
-use hollowcast::store::ObjectName;
+use hollowcast::internal::format::MAX_MANIFEST_LENGTH;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::ObjectName;
 use hollowcast_integration::Shown;
 use object_store::{ObjectStore, ObjectStoreExt};
 

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
 use hollowcast::Dataset;
-use hollowcast::log::Tail;
+use hollowcast::internal::log::Tail;
 use hollowcast_integration::{NatsServer, Proxy, S3Server, Toxiproxy};
 use tempfile::TempDir;
 use tokio::process::Command;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use clap::builder::BoolishValueParser;
-use hollowcast::announce::flush;
+use hollowcast::internal::announce::flush;
 use hollowcast_cli_common::bus;
 use hollowcast_cli_common::time::positive_time;
 use hollowcast_kv_client::internal::listed;

@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::Dataset;
 use hollowcast::consumer::{LogEntry, Memory};
-use hollowcast::loader::{Chain, Loaded, VersionLoader, VersionName};
+use hollowcast::internal::loader::{Chain, Loaded, VersionLoader, VersionName};
 use hollowcast_kv_client::Error;
 use hollowcast_kv_client::internal::listed;
 use hollowcast_kv_datasets::restore;

@@ -214,6 +214,7 @@ impl Schemas for Rules {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     fn settings(text: &str) -> Result<Settings, ConfigurationError> {

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hollowcast::announce::Bus;
-use hollowcast::tasks;
+use hollowcast::internal::tasks;
 use hollowcast_kv_client::Client;
 use hollowcast_runtime::bus_metric;
 use hollowcast_runtime::feed::{DEFAULT_SNAPSHOT_EVERY, Feed, Health};

@@ -11,9 +11,9 @@ use arrow_schema::{DataType, Field as ArrowField};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hollowcast::Result;
+use hollowcast::internal::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, element_size};
 use hollowcast::schema::{Field, Logical, Schema, StructIndex, Type};
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, element_size};
 
 use super::conversion::Conversion;
 use super::member::Member;

@@ -5,8 +5,8 @@ use arrow_schema::DataType;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hollowcast::Result;
+use hollowcast::internal::wire::ListReader;
 use hollowcast::schema::{Logical, TimeUnit, Type};
-use hollowcast::wire::ListReader;
 
 use super::{Receiver, unfit};
 

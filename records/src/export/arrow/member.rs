@@ -1,8 +1,8 @@
 //! Reads a field of many structs into its column.
 
 use hollowcast::Result;
+use hollowcast::internal::wire::{ElementSize, Pointer, StructReader, element_size};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Schema, StructIndex, Type};
-use hollowcast::wire::{ElementSize, Pointer, StructReader, element_size};
 
 use super::column::{Column, Layout};
 use super::unfit;

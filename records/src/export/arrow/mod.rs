@@ -5,9 +5,10 @@ mod conversion;
 mod member;
 
 use arrow_array::{RecordBatch, StructArray};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::{StructReader, gather};
 use hollowcast::schema::Logical;
 use hollowcast::state::Row;
-use hollowcast::wire::{StructReader, gather};
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::Exporter;

@@ -8,10 +8,11 @@ use std::ops::Range;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
-use hollowcast::format::sections::packed::Wanted;
+use hollowcast::internal::format::sections::packed::Wanted;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::state::scan::{ColumnTest, FieldColumns, ScanPart, Selection};
+use hollowcast::internal::wire::{StructReader, WireError};
 use hollowcast::state::Row;
-use hollowcast::state::scan::{ColumnTest, FieldColumns, ScanPart, Selection};
-use hollowcast::wire::{StructReader, WireError};
 use rayon::prelude::*;
 
 use super::{CANDIDATES_PER_PART, Found, Query};

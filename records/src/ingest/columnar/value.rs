@@ -6,8 +6,8 @@ use arrow_buffer::i256;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hollowcast::advice::{Advice, Message};
+use hollowcast::internal::wire::MAX_VALUE_BYTES;
 use hollowcast::schema::{Logical, TimeUnit, Type};
-use hollowcast::wire::MAX_VALUE_BYTES;
 use hollowcast::{Error, ErrorKind};
 
 use super::{Column, Kind, Stored, decimal};

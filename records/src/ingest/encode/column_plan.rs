@@ -3,8 +3,8 @@
 //! A value goes straight from its array into the record. The rare columns whose fields have another shape, such as unions and fields with the label `json`,
 //! are handed to the encoder of objects, so that all formats follow the same rules.
 
+use hollowcast::internal::wire::{ElementSize, element_size};
 use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, StructIndex, Type};
-use hollowcast::wire::{ElementSize, element_size};
 
 use super::super::columnar::{Heading, Kind};
 use super::record::Target;

@@ -1,8 +1,8 @@
 //! Encodes the rows of Parquet and Arrow, by the plan of their table.
 
 use hollowcast::advice::{Advice, Message};
+use hollowcast::internal::wire::{ElementSize, PointerPosition, StructPosition};
 use hollowcast::schema::Type;
-use hollowcast::wire::{ElementSize, PointerPosition, StructPosition};
 use hollowcast::{Error, ErrorKind};
 
 use super::super::BytesRead;

@@ -5,8 +5,8 @@
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Mutex;
 
+use hollowcast::internal::wire::{KeyPlan, StructReader, key_text};
 use hollowcast::schema::{Schema, TypeIndex};
-use hollowcast::wire::{KeyPlan, StructReader, key_text};
 use rayon::slice::ParallelSliceMut;
 use serde::Deserialize;
 

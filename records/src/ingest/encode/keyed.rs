@@ -2,8 +2,8 @@
 
 use std::mem::take;
 
+use hollowcast::internal::wire::{RecordBuilder, StructPosition, StructReader};
 use hollowcast::schema::{FieldKind, FieldPath, Schema, Type, TypeIndex};
-use hollowcast::wire::{RecordBuilder, StructPosition, StructReader};
 
 use super::super::error::Fault;
 use super::super::json_lines::{JsonParser, MAX_LINE, Members};

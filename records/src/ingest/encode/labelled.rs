@@ -2,10 +2,11 @@
 //!
 //! The producer checks these values too. Here, an error has the name of the column, and a key has its stored spelling before a merge looks it up.
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::{PointerPosition, StructPosition, element_size};
 use hollowcast::schema::{
     Field, FieldKind, Logical, LogicalError, Schema, StructDefinition, StructIndex, Type,
 };
-use hollowcast::wire::{PointerPosition, StructPosition, element_size};
 
 use super::super::error::{Fault, shown};
 use super::super::json_lines::{Members, Value};

@@ -1,9 +1,10 @@
 //! Fields that a record lacks: they keep their stored values, or the record is refused (keeps semantics 9).
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::StructPosition;
 use hollowcast::schema::{Field, FieldKind, StructDefinition, Type};
 use hollowcast::state::Table;
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::StructPosition;
 
 use super::super::error::{Fault, MissingFields};
 use super::super::json_lines::{JsonParser, MAX_LINE, Members, Value};

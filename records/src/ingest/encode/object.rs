@@ -2,8 +2,8 @@
 
 use std::mem::take;
 
+use hollowcast::internal::wire::RecordBuilder;
 use hollowcast::schema::{Schema, TypeIndex};
-use hollowcast::wire::RecordBuilder;
 
 use super::super::error::Fault;
 use super::super::json_lines::Document;

@@ -1,6 +1,6 @@
 //! Passes encoded records to their sink.
 
-use hollowcast::state::{ComparisonQueue, RowComparison, RowId, Stored};
+use hollowcast::internal::state::{ComparisonQueue, RowComparison, RowId, Stored};
 
 use super::super::error::{Fault, InputError};
 use super::super::source::Source;

@@ -1,7 +1,7 @@
 //! Writes the columns that the path of a file states.
 
+use hollowcast::internal::wire::StructPosition;
 use hollowcast::schema::Type;
-use hollowcast::wire::StructPosition;
 
 use super::super::error::{Fault, shown};
 use super::super::json_lines::Value;

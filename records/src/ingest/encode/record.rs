@@ -3,11 +3,11 @@
 use std::collections::HashMap;
 use std::sync::OnceLock;
 
+use hollowcast::internal::wire::{RecordBuilder, StructPosition};
 use hollowcast::schema::{
     EnumIndex, Field, FieldKind, FieldPath, Logical, RecordType, Schema, StructIndex, Type, TypeIndex,
 };
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::{RecordBuilder, StructPosition};
 
 use super::super::error::{Fault, shown};
 use super::super::json_lines::{Document, Value};

@@ -3,8 +3,8 @@
 use std::io::Seek;
 use std::sync::{Arc, Mutex};
 
+use hollowcast::internal::state::{RowComparison, RowSet};
 use hollowcast::schema::Schema;
-use hollowcast::state::{RowComparison, RowSet};
 use tempfile::SpooledTempFile;
 
 use super::super::BytesRead;

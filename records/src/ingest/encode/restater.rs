@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hollowcast::State;
+use hollowcast::internal::state::{ComparisonQueue, RowComparison, RowId, RowSet, Stored};
 use hollowcast::schema::{Schema, TypeIndex};
-use hollowcast::state::{ComparisonQueue, RowComparison, RowId, RowSet, Stored};
 use tempfile::SpooledTempFile;
 
 use super::super::chunks::lock;

@@ -1,7 +1,7 @@
 //! Writes the common cells of a table straight into their fields.
 
+use hollowcast::internal::wire::{RecordBuilder, StructPosition};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, StructDefinition, Type};
-use hollowcast::wire::{RecordBuilder, StructPosition};
 
 use super::super::table::Cell;
 use super::record::Target;

@@ -1,9 +1,9 @@
 //! Encodes structs, groups, unions and lists.
 
-use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, StructIndex, Type};
-use hollowcast::wire::{
+use hollowcast::internal::wire::{
     ElementSize, ListPosition, MAX_RECORD_BYTES, PointerPosition, StructPosition, element_size,
 };
+use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, StructIndex, Type};
 
 use super::super::error::Fault;
 use super::super::json_lines::{Elements, Members, Value};

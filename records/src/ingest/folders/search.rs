@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hollowcast::store::{ForeignFiles, SETTING_PREFIX};
+use hollowcast::internal::store::{ForeignFiles, SETTING_PREFIX};
 use hollowcast::{Dataset, Result};
 
 use super::commits;
@@ -50,7 +50,7 @@ impl FileSearch {
         let (mut located, mut buckets) = (Vec::new(), Vec::<Bucket>::new());
         for path in paths {
             let Some((url, value)) = split_url(&path.value) else {
-                hollowcast::store::refuse_foreign_path(&path.value)?;
+                hollowcast::internal::store::refuse_foreign_path(&path.value)?;
                 located.push((None, path));
                 continue;
             };

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use hollowcast::Result;
-use hollowcast::store::{ForeignFile, ForeignFiles};
+use hollowcast::internal::store::{ForeignFile, ForeignFiles};
 
 use super::error::FolderError;
 

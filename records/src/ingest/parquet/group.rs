@@ -2,7 +2,7 @@
 
 use std::io;
 
-use hollowcast::wire::MAX_VALUE_BYTES;
+use hollowcast::internal::wire::MAX_VALUE_BYTES;
 use parquet::arrow::ProjectionMask;
 use parquet::arrow::arrow_reader::RowGroups;
 use parquet::basic::{Compression, Encoding};

@@ -1,6 +1,6 @@
 //! Checks pages before they are decoded. The decoders allocate all values that a page claims before they read the first.
 
-use hollowcast::wire::MAX_RECORD_BYTES;
+use hollowcast::internal::wire::MAX_RECORD_BYTES;
 use parquet::basic::Encoding;
 use parquet::column::page::{Page, PageMetadata, PageReader};
 use parquet::errors::{ParquetError, Result};

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::infer::{Member, ObjectShape, Place, Shape};
 
 use super::column::Column;

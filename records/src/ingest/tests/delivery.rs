@@ -2,9 +2,9 @@
 
 use std::sync::Mutex;
 
+use hollowcast::internal::state::RowComparison;
+use hollowcast::internal::wire::StructReader;
 use hollowcast::producer::{Memory, Writer};
-use hollowcast::state::RowComparison;
-use hollowcast::wire::StructReader;
 use hollowcast::{Error, ErrorKind, Producer, Store};
 
 use super::{csv, first_type, inferred, observed};

@@ -1,6 +1,6 @@
 //! Parsed keys, compared with the keys of records.
 
-use hollowcast::wire::KeyPlan;
+use hollowcast::internal::wire::KeyPlan;
 
 use super::super::{KeyParser, read_keys};
 use super::*;

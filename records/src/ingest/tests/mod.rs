@@ -14,10 +14,10 @@ mod shipped;
 
 use std::sync::Mutex;
 
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::infer::{Inference, ObjectShape, Observed, infer};
 use hollowcast::schema::{Schema, TypeIndex};
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::StructReader;
 
 use super::{Format, InputError, Order, Source, encode, observe};
 

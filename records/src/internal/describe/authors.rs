@@ -1,7 +1,7 @@
 //! Text and JSON for the authors of versions and holds, and for what they changed.
 
 use hollowcast::advice::escaped;
-use hollowcast::format::Manifest;
+use hollowcast::internal::format::Manifest;
 use serde_json::{Map, Value, json};
 
 /// Describes an author and the reason: `by ada@jobs-2: wrong prices`. A stored entry may name no author.

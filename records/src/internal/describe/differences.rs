@@ -1,5 +1,6 @@
 //! The records in which two versions differ, with their changed fields.
 
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Schema, StructIndex};
 use hollowcast::state::Row;
 use hollowcast::tools::json::FieldComparison;

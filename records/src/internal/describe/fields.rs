@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hollowcast::consumer::Memory;
-use hollowcast::fleet::Demand;
-use hollowcast::loader::{Chain, Loaded, VersionLoader};
-use hollowcast::log::LogEntry;
+use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::loader::{Chain, Loaded, VersionLoader};
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::unfilled::{FieldsByType, UNFILLED, fields_of, filled_fields};
 use hollowcast::schema::{Logical, Schema, Type, TypeFilter};
-use hollowcast::unfilled::{FieldsByType, UNFILLED, fields_of, filled_fields};
 use hollowcast::{Dataset, Result, Version};
 
 /// The schema of a version, and its list of unfilled fields.

@@ -1,7 +1,7 @@
 //! Text and JSON for consumers that are held at a version.
 
 use super::authors::author_text;
-use hollowcast::log::{Hold, HoldReason, LogEntry, Target};
+use hollowcast::internal::log::{Hold, HoldReason, LogEntry, Target};
 use serde_json::{Value, json};
 
 /// The ring of all consumers that follow no other one.

@@ -2,12 +2,12 @@
 
 use hollowcast::Dataset;
 use hollowcast::advice::{Message, Term, escaped};
-use hollowcast::fleet::{Demand, some_names};
-use hollowcast::format::{Manifest, ManifestReference};
-use hollowcast::loader::Chain;
-use hollowcast::log::LogEntry;
+use hollowcast::internal::fleet::{Demand, some_names};
+use hollowcast::internal::format::{Manifest, ManifestReference};
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::unfilled::UNFILLED;
 use hollowcast::rollout::Staging;
-use hollowcast::unfilled::UNFILLED;
 
 use super::fields::VersionFields;
 use super::holds::{DEFAULT_RING, held_elsewhere, held_text};

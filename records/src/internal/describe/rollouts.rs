@@ -1,6 +1,6 @@
 //! Text and JSON for plans and rollouts.
 
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
 use hollowcast::rollout::{Plan, Rollout, RolloutState, ring_label};
 use serde_json::{Value, json};
 

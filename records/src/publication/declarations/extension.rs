@@ -2,12 +2,13 @@
 
 use std::collections::{HashMap, HashSet};
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::{StoredField, fields_of};
 use hollowcast::schema::MemberDeclaration::{self as Member, Group, Union};
 use hollowcast::schema::infer::field_name;
 use hollowcast::schema::{
     DeclaredType, Logical, Schema, SchemaDeclaration, SchemaError, StructIndex, Type, TypeDeclaration,
 };
-use hollowcast::unfilled::{StoredField, fields_of};
 
 use super::widening::{copy_labels, is_wider, make_optional};
 use super::{Declarations, Field};

@@ -3,9 +3,10 @@
 use std::collections::{BTreeSet, HashSet};
 
 use hollowcast::advice::escaped;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::{FieldsByType, Guard, Loss, NextVersion, StoredField, refused_losses};
 use hollowcast::producer::Standby;
 use hollowcast::schema::{Compatibility, Schema, Type};
-use hollowcast::unfilled::{FieldsByType, Guard, Loss, NextVersion, StoredField, refused_losses};
 use hollowcast::{Error, Result, State};
 
 use super::Declarations;

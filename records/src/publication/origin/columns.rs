@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::{Schema, StructIndex, Type};
-use hollowcast::unfilled::StoredField;
 
 /// The fields of a type in the source and in the target.
 #[derive(Default)]

@@ -8,12 +8,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hollowcast::advice::{Advice, Message};
-use hollowcast::producer::{Remembered, Writer};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::state::{RowComparison, Stored};
+use hollowcast::internal::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
+use hollowcast::internal::wire::gather;
+use hollowcast::producer::Writer;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::schema::{Compatibility, Schema, TypeIndex};
-use hollowcast::state::{Row, RowComparison, Stored};
-use hollowcast::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
-use hollowcast::wire::gather;
+use hollowcast::state::Row;
 use hollowcast::{Error, ErrorKind, Result, State};
 use rayon::prelude::*;
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use hollowcast::dynamic::{DynamicList, DynamicStruct, DynamicValue};
-use hollowcast::schema::{DefaultValue, Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
-use hollowcast::wire::{
+use hollowcast::internal::wire::{
     Pointer, PointerPosition, RecordBuilder, RecordBuilderError, StructPosition, StructReader, element_size,
 };
+use hollowcast::schema::{DefaultValue, Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::columns::{root, within};

@@ -2,11 +2,12 @@
 
 use std::collections::HashSet;
 
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::schema::MemberDeclaration::{self as Member, Field, Group, Union};
 use hollowcast::schema::{
     Compatibility, DeclaredType, EnumDeclaration, Schema, SchemaDeclaration, StructDeclaration, Type,
 };
-use hollowcast::unfilled::FieldsByType;
 
 use super::columns::{Matches, Pair, root, within};
 

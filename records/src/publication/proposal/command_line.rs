@@ -1,6 +1,7 @@
 //! Amendments as options of `hollowcast publish`. Only the command line proposes commands.
 
 use hollowcast::advice::{Advice, Term};
+use hollowcast::internal::prelude::*;
 
 use super::attempt::Amendment;
 

@@ -12,9 +12,9 @@ use std::sync::Arc;
 
 use hollowcast::Result;
 use hollowcast::advice::{Advice, Message, Term};
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::{Field, Type};
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast::wire::StructReader;
 
 use super::key_advice::KeySample;
 use super::{Input, Records, Typed};

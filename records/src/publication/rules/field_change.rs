@@ -2,7 +2,9 @@
 
 use std::str::FromStr;
 
-use hollowcast::producer::{Candidate, Finding, Limit, RangeValidator, Scope, Validator};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::{RangeValidator, Scope};
+use hollowcast::producer::{Candidate, Finding, Limit, Validator};
 use hollowcast::schema::{Logical, RecordType, Type};
 use hollowcast::state::{Row, Table};
 use hollowcast::{Result, Schema, State};

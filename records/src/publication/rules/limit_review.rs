@@ -1,9 +1,9 @@
 //! Finds stored limits that would stop a dataset by surprise, and the limits by type that can take their place.
 
 use hollowcast::Schema;
-use hollowcast::format::TypeSummary;
+use hollowcast::internal::format::TypeSummary;
+use hollowcast::internal::rules::Rule;
 use hollowcast::producer::Limit;
-use hollowcast::rules::Rule;
 
 use super::MaxFieldChange;
 use super::rule::{Rule as _, split_type};

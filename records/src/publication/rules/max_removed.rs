@@ -3,7 +3,8 @@
 use std::fmt::{self, Display};
 use std::str::FromStr;
 
-use hollowcast::producer::{Candidate, CountChange, Finding, Scope, Validator};
+use hollowcast::internal::producer::Scope;
+use hollowcast::producer::{Candidate, CountChange, Finding, Validator};
 use hollowcast::state::Table;
 use serde::Deserialize;
 

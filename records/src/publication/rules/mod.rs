@@ -12,6 +12,7 @@ mod unique;
 
 use std::sync::Arc;
 
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::distributed::Plan;
 use hollowcast::producer::{ProducerBuilder, Validator};
 use hollowcast::{Result, Schema};

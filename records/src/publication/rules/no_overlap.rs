@@ -3,9 +3,11 @@
 use std::str::FromStr;
 
 use hollowcast::advice::{Advice, Message};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::state::{EXCLUSIVE, Overlaps};
 use hollowcast::producer::{Candidate, Finding, Validator};
 use hollowcast::schema::{Logical, RecordType, Type};
-use hollowcast::state::{EXCLUSIVE, IntervalDefinition, Overlaps, Table};
+use hollowcast::state::{IntervalDefinition, Table};
 use hollowcast::{Result, Schema, State};
 
 use super::offenders::{Excerpt, SHOWN_RECORDS};

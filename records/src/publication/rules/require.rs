@@ -4,7 +4,9 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use hollowcast::producer::{Candidate, CycleKind, Finding, RangeValidator, Scope, Validator};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::{RangeValidator, Scope};
+use hollowcast::producer::{Candidate, CycleKind, Finding, Validator};
 use hollowcast::schema::{RecordType, Type};
 use hollowcast::state::{Row, Table};
 use hollowcast::{Result, Schema, State};

@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use futures::TryStreamExt;
-use hollowcast::fleet::Demand;
+use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::tasks::log_fields::with_version;
 use hollowcast::producer::{ChangeWriter, CycleOptions, CycleOutcome, Writer};
-use hollowcast::tasks::log_fields::with_version;
 use hollowcast::{Error, ErrorKind, Producer, Schema};
 use hollowcast_records::publication::mark_fed;
 use tokio::runtime::Handle;

@@ -2,8 +2,8 @@
 
 use anyhow::Result;
 use futures::TryStreamExt;
+use hollowcast::internal::tasks::log_fields::with_version;
 use hollowcast::producer::CycleOutcome;
-use hollowcast::tasks::log_fields::with_version;
 
 use super::Session;
 use crate::feed::copies::Occasion;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hollowcast::fleet::{Standing, Stuck, Survey};
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
 use hollowcast::rollout::{self, ring_label};
 use serde::Serialize;
 use utoipa::ToSchema;

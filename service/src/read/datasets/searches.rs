@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use hollowcast::Store;
-use hollowcast::cache::StateDirectory;
+use hollowcast::internal::cache::StateDirectory;
 
 /// The state of the searches below one `/*`.
 pub(super) struct Searches {

@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
 
 use futures::{StreamExt, stream};
-use hollowcast::mirror::SourceNote;
-use hollowcast::tasks::log_fields::with_dataset;
+use hollowcast::internal::mirror::SourceNote;
+use hollowcast::internal::tasks::log_fields::with_dataset;
 use hollowcast::{Dataset, Error, ErrorKind, Store};
 use hollowcast_runtime::discovery::{Discovery, Listing};
 use tokio::time::{sleep, timeout};

@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use hollowcast::fleet::{Fleet, Survey};
-use hollowcast::log::LogEntry;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
 use hollowcast::{Consumer, Dataset};
 use tokio::time::timeout;
 

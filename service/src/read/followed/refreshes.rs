@@ -5,14 +5,16 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
 
-use hollowcast::cache::StateDirectory;
+use hollowcast::Consumer;
 use hollowcast::consumer::{
-    Compacted, ConsumerBuilder, ConsumerError, ConsumerSettings, Refresh, RefreshListener, Replacement,
-    StateChange,
+    Compacted, ConsumerBuilder, ConsumerError, Refresh, RefreshListener, Replacement, StateChange,
 };
 use hollowcast::identifiers::ContentHash;
-use hollowcast::state::DeclaredIndex;
-use hollowcast::{Consumer, tasks};
+use hollowcast::internal::cache::StateDirectory;
+use hollowcast::internal::consumer::ConsumerSettings;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::state::DeclaredIndex;
+use hollowcast::internal::tasks;
 
 use super::Followed;
 use crate::read::answers::{Problem, Refreshed, Time};

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::error::redact;
 use hollowcast::fleet::Fleet;
 use hollowcast::identifiers::Nonce;
-use hollowcast::loader::Chain;
-use hollowcast::log::LogEntry;
-use hollowcast::unfilled::UNFILLED;
+use hollowcast::internal::error::redact;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::UNFILLED;
 use hollowcast::{Consumer, Dataset};
 use hollowcast_records::internal::describe::fields::{FieldUse, VersionFields};
 use hollowcast_records::internal::shell::quoted;

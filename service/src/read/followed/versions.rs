@@ -3,9 +3,10 @@
 use std::sync::{Arc, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use hollowcast::format::ManifestReference;
-use hollowcast::loader::{Chain, LoadError, Loaded, VersionLoader};
-use hollowcast::log::LogEntry;
+use hollowcast::internal::format::ManifestReference;
+use hollowcast::internal::loader::{Chain, LoadError, Loaded, VersionLoader};
+use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::TypeFilter;
 use hollowcast::{Consumer, ErrorKind, State, Version};
 use tokio::sync::Semaphore;

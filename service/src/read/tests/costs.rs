@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::consumer::Memory;
-use hollowcast::mirror::{Mirror, promote};
+use hollowcast::internal::mirror::{Mirror, promote};
+use hollowcast::internal::store::faulty::{Faults, FaultyStore};
 use hollowcast::producer::CycleOptions;
-use hollowcast::store::faulty::{Faults, FaultyStore};
 use hollowcast::{Dataset, Producer, Schema, Store};
 
 use super::*;

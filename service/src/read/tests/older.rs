@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::consumer::Memory;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::CycleOptions;
 use hollowcast::{Dataset, Operator, Producer, Schema, Version};
 

@@ -22,7 +22,7 @@ mod value;
 mod verify;
 mod writer;
 
-pub use plain::PlainSection;
+pub(crate) use plain::PlainSection;
 pub use reader::PackedRows;
 pub use row::{UnpackedRow, Wanted};
 pub(crate) use texts::TextReader;
@@ -32,7 +32,7 @@ pub use writer::{estimate, pack, pack_to_words};
 use super::message::{SectionError, inconsistent};
 
 /// The number of the format.
-pub const FORMAT: u32 = 1;
+pub(crate) const FORMAT: u32 = 1;
 /// The most private memory that [`pack`] or [`estimate`] needs, whatever the size of the shard.
 pub const PACKING_MEMORY_BYTES: u64 = 64 << 20;
 

@@ -13,6 +13,7 @@ use crate::format::{
     BlobKind, BlobReference, BlobWriter, BlobWriterOptions, Compression, ManifestReference, SectionId,
 };
 use crate::identifiers::{Attempt, ContentHash, TypeId};
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, RetryOptions};
 use crate::waiting::until;
 

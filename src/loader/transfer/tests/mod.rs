@@ -13,6 +13,7 @@ use crate::format::samples::{blob, bytes_of, snapshot_sections};
 use crate::format::{BlobKind, BlobReference, Compression, FinishedBlob};
 use crate::identifiers::{Attempt, Version};
 use crate::progress::{Progress, Stage};
+use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectName, faulty};
 
 const NAME: ObjectName = ObjectName::Snapshot { version: Version(7), attempt: Attempt(1) };

@@ -10,6 +10,7 @@ use crate::format::samples::bytes_of;
 use crate::format::{BlobReference, Compression, FinishedBlob};
 use crate::progress::Progress;
 use crate::store::Dataset;
+use crate::store::objects::DatasetObjects;
 use crate::waiting::PATIENCE;
 
 /// Small parts, which only the store in memory accepts.

@@ -17,6 +17,7 @@ use super::{AbortOnDrop, PartsError, Upload};
 use crate::format::{BlobReference, StagedSection};
 use crate::identifiers::ContentHash;
 use crate::progress::Progress;
+use crate::store::objects::DatasetObjects;
 
 /// Stores a small blob.
 pub(super) async fn in_one_request(

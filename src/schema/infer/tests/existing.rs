@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::schema::DeclaredType;
+use crate::schema::declaration::MemberInternals;
 use crate::schema::testing::{field, group, union};
 
 fn existing() -> Schema {

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, CycleOutcome, Deltas, ProducerBuilder};
 use hollowcast::state::{IndexDefinition, RowBuffer};
 use hollowcast::{Consumer, ErrorKind, Producer, Result, State};

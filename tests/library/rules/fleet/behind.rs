@@ -1,8 +1,9 @@
 //! Which consumers a survey calls behind, however busy the log is.
 
 use hollowcast::fleet::Stuck;
-use hollowcast::loader::Chain;
-use hollowcast::store::ObjectKind;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::ObjectKind;
 use hollowcast::{Retention, RetentionPolicy, Version};
 
 use super::*;

@@ -5,8 +5,9 @@ use std::io::Write;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-use hollowcast::cache::CacheError;
 use hollowcast::consumer::StateDirectoryOptions;
+use hollowcast::internal::cache::CacheError;
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::{Controller, Decision};
 use hollowcast::{Error, ErrorKind};
 

@@ -12,8 +12,9 @@ use std::time::Duration;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Objection, Wait};
 use hollowcast::fleet::{Fleet, Report, TroubleKind};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::faulty::{Faults, FaultyStore, dataset, environment};
 use hollowcast::producer::TakeoverPolicy;
-use hollowcast::store::faulty::{Faults, FaultyStore, dataset, environment};
 use hollowcast::{Consumer, Dataset, Operator, Producer, State};
 
 use super::fixture::{grow, hourly_polls};

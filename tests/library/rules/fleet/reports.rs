@@ -2,7 +2,8 @@
 
 use hollowcast::environment::{Environment, PausableClock};
 use hollowcast::fleet::Stuck;
-use hollowcast::store::{ObjectKind, ObjectName};
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::store::{ObjectKind, ObjectName};
 use hollowcast::tools::{VerifyOptions, verify};
 use hollowcast::{Retention, RetentionPolicy, Version};
 

@@ -6,8 +6,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use hollowcast::cache::StateDirectory;
 use hollowcast::consumer::{Packing, StateDirectoryOptions};
+use hollowcast::internal::cache::StateDirectory;
 use hollowcast::producer::Deltas;
 
 use super::{Site, is_packed, length};

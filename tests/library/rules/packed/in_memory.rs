@@ -2,6 +2,7 @@
 #![cfg(target_os = "linux")]
 
 use hollowcast::consumer::{Memory, Packing};
+use hollowcast::internal::prelude::*;
 use hollowcast::state::Row;
 use hollowcast::{Consumer, ErrorKind};
 use tempfile::TempDir;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use hollowcast::ErrorKind;
 use hollowcast::consumer::{Memory, Wait};
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{IndexDefinition, RowBuffer};
 
 use super::Site;

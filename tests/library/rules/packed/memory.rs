@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use hollowcast::Version;
 use hollowcast::consumer::{Compacted, RefreshListener, RefreshRoute, StateChange};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::Deltas;
 use hollowcast::schema::DeclaredType;
 use hollowcast::state::{IndexDefinition, Row, RowBuffer};

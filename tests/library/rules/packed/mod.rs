@@ -15,6 +15,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Packing};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, Deltas, ProducerBuilder};
 use hollowcast::state::RowBuffer;
 use hollowcast::{Consumer, Producer, State, Store};

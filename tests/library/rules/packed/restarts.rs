@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use hollowcast::ErrorKind;
 use hollowcast::consumer::Wait;
 use hollowcast::identifiers::ContentHash;
+use hollowcast::internal::prelude::*;
 
 use super::Site;
 use crate::rules::store::Answer;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Packing, RefreshRoute};
 use hollowcast::fleet::Fleet;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::distributed::Driver;
 use hollowcast::producer::{CycleOptions, CycleOutcome, Deltas};
 use hollowcast::state::{IndexDefinition, RowBuffer};

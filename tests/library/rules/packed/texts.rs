@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use hollowcast::dynamic::RecordBuilder;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::DeclaredType;
 use hollowcast::state::{IndexDefinition, IndexValue, RowBuffer};
 

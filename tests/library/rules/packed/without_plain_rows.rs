@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use hollowcast::Consumer;
 use hollowcast::consumer::ConsumerBuilder;
+use hollowcast::internal::prelude::*;
 use hollowcast::state::{CompactionThresholds, IndexDefinition, RowBuffer};
 use hollowcast::tools::TypeStats;
 use tokio::time::sleep;

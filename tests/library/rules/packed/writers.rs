@@ -3,6 +3,7 @@
 use std::os::unix::fs::MetadataExt;
 
 use hollowcast::consumer::Memory;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::Deltas;
 use hollowcast::state::Row;
 

@@ -7,10 +7,11 @@ use std::time::Duration;
 use hollowcast::consumer::CompactionThresholds;
 use hollowcast::dynamic::RecordBuilder;
 use hollowcast::environment::{Random, SeededRandom};
-use hollowcast::format::sections::sharding::ShardSizes;
 use hollowcast::identifiers::Fingerprint;
+use hollowcast::internal::format::sections::sharding::ShardSizes;
+use hollowcast::internal::signing::key_pair;
 use hollowcast::producer::{CycleOptions, Deltas, Memory, TakeoverPolicy};
-use hollowcast::signing::{Signer, key_pair};
+use hollowcast::signing::Signer;
 use hollowcast::state::{IndexDefinition, Row, Table};
 use hollowcast::{Consumer, Dataset, Part, Producer, State, Version};
 

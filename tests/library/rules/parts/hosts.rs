@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::consumer::CompactionThresholds;
-use hollowcast::fleet::{Fleet, missing_parts};
+use hollowcast::fleet::Fleet;
+use hollowcast::internal::fleet::missing_parts;
 use hollowcast::producer::Deltas;
 use hollowcast::tools::TypeStats;
 use hollowcast::{ErrorKind, Version};

@@ -7,8 +7,8 @@ mod transfers;
 
 use std::collections::BTreeMap;
 
-use hollowcast::format::sections::sharding::ShardSizes;
 use hollowcast::identifiers::ContentHash;
+use hollowcast::internal::format::sections::sharding::ShardSizes;
 use hollowcast::producer::{Deltas, Publication};
 use hollowcast::{Producer, State};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -19,7 +19,7 @@ use crate::support::published;
 
 /// Runs a test on a paused clock, and on a thread whose sections have about `section_bytes`.
 fn run<T: Send>(section_bytes: u64, test: impl AsyncFnOnce() -> T + Send) -> T {
-    hollowcast::on_one_thread(|| {
+    hollowcast::internal::workers::on_one_thread(|| {
         ShardSizes::intend_on_this_thread(section_bytes);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         runtime.unwrap().block_on(test())

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use hollowcast::format::ManifestReference;
 use hollowcast::identifiers::ContentHash;
-use hollowcast::loader::Chain;
+use hollowcast::internal::format::ManifestReference;
+use hollowcast::internal::loader::Chain;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::{Compression, CycleOptions, Deltas};
 use hollowcast::schema::TypeFilter;
 use hollowcast::{ErrorKind, Part, Version};

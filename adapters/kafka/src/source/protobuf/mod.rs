@@ -24,7 +24,7 @@ mod wire;
 use std::sync::Arc;
 
 use anyhow::Result;
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
 use hollowcast::{Error, ErrorKind, State};
 use hollowcast_records::ingest::json_lines::{MAX_LINE, Value};
 

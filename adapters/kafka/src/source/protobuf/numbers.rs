@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use hollowcast::format::Tags;
+use hollowcast::internal::format::Tags;
 use hollowcast_runtime::feed::fill_advice;
 use serde::{Deserialize, Serialize};
 

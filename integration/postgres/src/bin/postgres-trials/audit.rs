@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
-use hollowcast::wire::DynamicValue;
+use hollowcast::internal::wire::DynamicValue;
 use hollowcast::{Consumer, State, Version};
 use hollowcast_postgres_trials::{Session, Site, lsn_of};
 use pg_walstream::{format_lsn, parse_lsn};
