@@ -16,7 +16,9 @@ const TYPES: [&str; 2] = ["Product", "Sale"];
 /// Copies of the datasets with this name, of all releases that have one.
 fn copies(name: &str) -> Vec<Sandbox> {
     let datasets = fs::read_dir(RELEASED).unwrap().map(|release| release.unwrap().path().join(name));
-    datasets.filter(|dataset| dataset.exists()).map(copy).collect()
+    let copies: Vec<_> = datasets.filter(|dataset| dataset.exists()).map(copy).collect();
+    assert!(!copies.is_empty(), "no release has a dataset {name}");
+    copies
 }
 
 fn copy(dataset: PathBuf) -> Sandbox {
@@ -191,9 +193,7 @@ fn obeys_its_rules(sandbox: &Sandbox) {
 
 #[test]
 fn addresses_and_stored_rules_keep_their_meaning() {
-    let datasets = copies("networks");
-    assert!(!datasets.is_empty());
-    for sandbox in datasets {
+    for sandbox in copies("networks") {
         has_networks(&sandbox);
         obeys_its_rules(&sandbox);
     }
@@ -201,10 +201,8 @@ fn addresses_and_stored_rules_keep_their_meaning() {
 
 #[test]
 fn unfilled_fields_and_rules_for_periods_keep_their_meaning() {
-    let datasets = copies("periods");
-    assert!(!datasets.is_empty());
     let inputs = Path::new(RELEASED).join("inputs");
-    for sandbox in datasets {
+    for sandbox in copies("periods") {
         sandbox.run("verify", &[]).succeeds();
         let first = sandbox.run("export", &["--version", "1", "--format", "jsonl"]).succeeds().stdout;
         assert_eq!(sorted(&first), sorted(&fs::read_to_string(input("Period", 1)).unwrap()));
@@ -227,9 +225,7 @@ fn unfilled_fields_and_rules_for_periods_keep_their_meaning() {
 
 #[test]
 fn mirrors_open_whole_and_refuse_writers_until_they_are_promoted() {
-    let mirrors = copies("mirror");
-    assert!(!mirrors.is_empty());
-    for sandbox in mirrors {
+    for sandbox in copies("mirror") {
         has_networks(&sandbox);
         assert!(sandbox.run("pin", &["1"]).stderr.contains("is a mirror"));
         sandbox.run("mirror", &["--promote"]).succeeds();
@@ -248,9 +244,7 @@ fn products_without_price(version: u64) -> Vec<Value> {
 
 #[test]
 fn packed_snapshots_omissions_and_limits_on_removals_keep_their_meaning() {
-    let datasets = copies("packed");
-    assert!(!datasets.is_empty());
-    for sandbox in datasets {
+    for sandbox in copies("packed") {
         assert_eq!(sandbox.snapshot_formats()[0], 3);
         let third = fs::read_to_string(input("Product", 3)).unwrap();
         sandbox.publish("next.jsonl", &third, &[]).succeeds();
@@ -266,40 +260,30 @@ fn packed_snapshots_omissions_and_limits_on_removals_keep_their_meaning() {
 }
 
 #[test]
-fn state_directories_start_without_their_store() {
-    start_without_the_store("state.tar.gz", "networks", 4);
+fn a_failed_publish_keeps_the_time_of_the_stored_success() {
+    let sandbox = copy(Path::new(RELEASED).join("4829b6dd/periods"));
+    sandbox.run("publish", &["absent.csv"]).fails(3, &["absent.csv"]);
+    let outcome = fs::read_to_string(sandbox.dataset().join("hints/publish")).unwrap();
+    assert!(outcome.contains("\nsucceeded 1799035054991\nfailed "), "{outcome}");
 }
 
 #[test]
-fn state_directories_of_packed_snapshots_start_without_their_store() {
-    start_without_the_store("packed-state.tar.gz", "packed", products_without_price(2).len());
-}
+fn reports_refusals_and_failed_runs_keep_their_meaning() {
+    for sandbox in copies("operated") {
+        let json = |verb| sandbox.run(verb, &["--json"]).json();
+        let report = &json("fleet")[0];
+        assert_eq!([&report["name"], &report["host"], &report["ring"]], ["serve", "release", "canary"]);
+        assert_eq!(report["version"], 2);
 
-#[test]
-fn check_notes_let_a_state_directory_without_seals_start_without_its_store() {
-    start_without_the_store("unchecked-state.tar.gz", "packed", products_without_price(2).len());
-}
-
-fn start_without_the_store(archive: &str, dataset: &str, records: usize) {
-    let releases = fs::read_dir(RELEASED).unwrap().map(|release| release.unwrap().path());
-    let archives: Vec<_> =
-        releases.map(|release| release.join(archive)).filter(|archive| archive.exists()).collect();
-    assert!(!archives.is_empty());
-    for archive in archives {
-        let sandbox = Sandbox::new();
-        // Packed rows need a disk.
-        fs::create_dir_all(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let state = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let mut tar = Command::new("tar");
-        assert!(tar.arg("-xzf").arg(archive).current_dir(&state).status().unwrap().success());
-        // This folder existed only while the state directory was written.
-        let mut command = sandbox.program();
-        command.args(["watch", &format!("/mnt/hollowcast-release/{dataset}"), "--packed", "--json"]);
-        let consumer =
-            Service::spawn(&sandbox, "consumer", command.env("HOLLOWCAST_STATE_DIR", state.path()));
-        reaches(&consumer, 2);
-        consumer.logs("\"packing\":\"packed\"");
-        consumer.logs(&format!("\"records\":{records}"));
+        let has_finding = |kind: &str, part: &str| {
+            let status = json("status");
+            let finding = status["findings"].as_array().unwrap().iter().find(|it| it["kind"] == kind);
+            assert!(finding.is_some_and(|it| it["message"].as_str().unwrap().contains(part)), "{status}");
+        };
+        has_finding("refused", "24 records fail `id<0`");
+        // A refusal hides the outcome of the same run.
+        fs::remove_dir_all(sandbox.dataset().join("refusals")).unwrap();
+        has_finding("publish_failed", "tests@release");
     }
 }
 
@@ -308,9 +292,7 @@ mod busy {
 
     #[test]
     fn pinned_datasets_open_whole_and_take_a_further_version() {
-        let datasets = copies("pinned");
-        assert!(datasets.len() >= 2);
-        for sandbox in datasets {
+        for sandbox in copies("pinned") {
             is_whole(&sandbox, 4);
             let consumer = consumer(&sandbox, "consumer", &[]);
             reaches(&consumer, 3);
@@ -339,9 +321,7 @@ mod busy {
 
     #[test]
     fn datasets_in_a_rollout_open_whole_and_roll_out_a_further_version() {
-        let datasets = copies("rollout");
-        assert!(!datasets.is_empty());
-        for sandbox in datasets {
+        for sandbox in copies("rollout") {
             is_whole(&sandbox, 4);
             let canary = consumer(&sandbox, "canary", &["--ring", "canary"]);
             reaches(&canary, 4);

@@ -117,6 +117,7 @@ fn trials_on_one_broker() -> Result<()> {
         evolution::old_avro_gets_the_defaults_and_aliases_of_the_newest_schema,
         values::a_reference_may_be_a_union_of_shared_types,
         stored::stored_schemas_and_trails_are_obeyed,
+        stored::stored_numbers_of_protobuf_are_obeyed,
         stored::stored_counts_of_whole_unions_stay_until_they_are_replaced,
         evolution::unsuitable_defaults_are_ignored,
         evolution::unions_and_recursive_types_are_resolved_too,

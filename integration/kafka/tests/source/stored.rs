@@ -1,10 +1,11 @@
 //! Datasets of earlier releases. Their tags are samples of the stored formats: add to them, but change none.
 
 use anyhow::{Context, Result, ensure};
-use hollowcast_kafka_trials::{Service, Topic};
+use hollowcast_kafka_trials::{Service, Topic, protoc};
 use serde_json::{Value, json};
 
 use crate::evolution::record;
+use crate::protobuf::{PROTOBUF, file};
 use crate::registry::{Registry, bytes, framed, long, registered};
 use crate::{KEY, Site};
 
@@ -25,6 +26,24 @@ const SCHEMAS: [&str; 2] = [
 ];
 /// The message at offset 1 was skipped.
 const TRAIL: &str = r#"kafka.trail.0={"Item":{"newest_ms":1000,"landmarks":[],"skipped":[[[0,1],[0,1]]]}}"#;
+
+/// The message types of [`stored_numbers_of_protobuf_are_obeyed`], and the tags that 0.2.4 stores for them.
+const MESSAGES: &str = "message Key { string id = 1; } message Size { int32 width = 1; } \
+    enum State { ACTIVE = 0; BLOCKED = 1; } \
+    message Item { string id = 1; int32 price = 2; State state = 3; Size size = 4; }";
+const PROTOBUF_TAGS: [&str; 4] = [
+    "kafka.protobuf=25de47e688b51140",
+    "kafka.raw_field=proto",
+    concat!(
+        r#"kafka.numbers.0={"Item":{"key":{"id":[1,"string"]},"value":{"id":[1,"string"],"price":[2,"int32"#,
+        r#""],"size":[4,"message"],"size.width":[1,"int32"],"state":[3,"enum",235370672290091675]},"enums""#,
+        r#":{"235370672290091675":{"0":"ACTIVE","1":"BLOCKED"}}}}"#,
+    ),
+    concat!(
+        r#"kafka.schemas.0={"Item":[{"names":[],"stamp":{"id":null,"partition":0,"offset":0,"timestamp_ms""#,
+        r#":1799122325328},"resolution":{},"missing":[]}]}"#,
+    ),
+];
 
 fn newest_tags(service: &Service) -> Result<Value> {
     let mut versions: Value = serde_json::from_str(&service.run(&["versions", "./data", "--json"])?)?;
@@ -129,4 +148,46 @@ pub(crate) fn stored_counts_of_whole_unions_stay_until_they_are_replaced(site: &
     service.replay(&settings)?;
     topic.put("b", &sale)?;
     service.reaches("Item", json!([{"id": "a"}, converted("b")]))
+}
+
+pub(crate) fn stored_numbers_of_protobuf_are_obeyed(site: &Site) -> Result<()> {
+    let settings = format!("{PROTOBUF}key_messages = ['Item=shop.v1.Key']\nraw_field = 'proto'\n{KEY}");
+    let start = |service: &mut Service, messages: &str, settings: &str| {
+        std::fs::write(service.folder().join("shop.proto"), file(messages))?;
+        protoc(service.folder(), &["--descriptor_set_out=shop.binpb", "shop.proto"])?;
+        service.start(settings)
+    };
+    let (topic, mut model) = site.open(1, &[])?;
+    // The id is one letter, the price is 5, the state is BLOCKED, and the width is 6.
+    let put = |id: u8| {
+        let value = [0x0a, 1, id, 0x10, 5, 0x18, 1, 0x22, 2, 0x08, 6];
+        topic.queue(topic.message(&value[..3], Some(&value)))?;
+        topic.flush()
+    };
+    let item = |id: &str, proto: &str| json!({"id": id, "price": 5, "state": "BLOCKED", "size": {"width": 6}, "proto": proto});
+    let (first, second) = (item("a", "CgFhEAUYASICCAY="), item("b", "CgFiEAUYASICCAY="));
+    put(b'a')?;
+    start(&mut model, MESSAGES, &settings)?;
+    model.reaches("Item", json!([first]))?;
+    model.kill();
+
+    let mut service = with_dataset(site, &topic, &model, &first, 1, &PROTOBUF_TAGS)?;
+    for (old, new, refusal) in [
+        (
+            "Key { string id = 1",
+            "Key { string id = 2",
+            "in the key of Item, the field id has changed its number",
+        ),
+        ("int32 price", "sint32 price", "the field price has changed its type from int32 to sint32"),
+        ("width = 1", "width = 2", "the field size.width has changed its number from 1 to 2"),
+        ("BLOCKED = 1", "BLOCKED = 2", "restore BLOCKED = 1"),
+    ] {
+        start(&mut service, &MESSAGES.replace(old, new), &settings)?;
+        service.logs(refusal)?;
+    }
+    start(&mut service, MESSAGES, &settings.replace("raw_field = 'proto'", ""))?;
+    service.logs("kafka.raw_field no longer names the field proto")?;
+    start(&mut service, MESSAGES, &settings)?;
+    put(b'b')?;
+    service.reaches("Item", json!([first, second]))
 }

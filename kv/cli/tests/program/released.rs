@@ -1,4 +1,4 @@
-//! The data folders in `tests/released`, which `write-kv.sh` has made with earlier releases.
+//! The data folders in `tests/released`, which `record.sh` has made with earlier releases.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -13,11 +13,11 @@ use serde_json::Value;
 pub(crate) use values::*;
 
 const ITEM: &str = "shop.v1.Item";
-const PROTOBUF: &str =
+pub(crate) const PROTOBUF: &str =
     "format = 'protobuf'\ndescriptor_set = 'shop.binpb'\nmessages = ['Item=shop.v1.Item']\n";
 
 /// Returns a file of proto3 with these definitions.
-fn file(definitions: &str) -> String {
+pub(crate) fn file(definitions: &str) -> String {
     format!("syntax = \"proto3\";\npackage shop.v1;\n{definitions}\n")
 }
 
