@@ -7,7 +7,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 target=${CARGO_TARGET_DIR:-target}
 installed=${HOLLOWCAST_SERVERS:-target/servers}
-all_suites=(quick features lints released long stores production services pages postgres kafka kv python spark readers columns deployment docs platforms packages fuzz)
+all_suites=(quick features lints released upgrade long stores production services pages postgres kafka kv python spark readers columns deployment docs platforms packages fuzz)
 
 quick_targets=(--lib --test allocations --test library --test cli --test feed --test http --test tasks --test configurations)
 
@@ -39,12 +39,17 @@ suite_lints() {
 }
 
 suite_released() {
-    needs capnp eslint || return
+    needs capnp eslint pytest || return
     tests "released data" --test cli --test program -- released::
-    programs
-    step "released names" python3 -B tests/released/names.py "$target/debug"
-    if is_short; then local -x RELEASES=newest; fi
-    step "released readers and generated code" tests/released/readers.sh
+    local parts=(names commands go java node python)
+    is_short || parts+=(rust)
+    step "manual of the last release" integration/last-release/manual.sh "${parts[@]}"
+}
+
+suite_upgrade() {
+    if is_short; then return; fi
+    needs capnp || return
+    step "rolling upgrade from the last release" integration/last-release/upgrade.sh
 }
 
 suite_long() {
@@ -319,13 +324,13 @@ planted_bugs_apply() {
 scripts_pass_their_linters() {
     local -x MYPYPATH=""
     "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,python-tool,rustc-for-tests,setup,spark,test-one,trials,version}.sh scripts/dist/*.sh fuzz/*.sh benches/run.sh \
-        tests/released/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/java/*.sh integration/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production,readers,small-disk}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh integration/last-release/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/java/*.sh integration/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production,readers,small-disk}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
-    "$python_tool" ruff check --quiet --no-cache scripts tests/released integration/{ci,columns,names,settings} helm integration/corpus examples/languages benches/{hosts,rivals} integration/{age,cluster,files,frameworks,kafka,large-fleet,logins,manual,many-datasets,portable,production,servers} || return
-    (cd tests/released && "${mypy[@]}" ./*.py) || return
+    "$python_tool" ruff check --quiet --no-cache scripts integration/{ci,columns,last-release,names,settings} helm integration/corpus examples/languages benches/{hosts,rivals} integration/{age,cluster,files,frameworks,kafka,large-fleet,logins,manual,many-datasets,portable,production,servers} || return
+    "${mypy[@]}" integration/last-release/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py integration/corpus/objects/python/*.py integration/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/columns/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/names/*.py || return

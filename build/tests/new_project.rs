@@ -94,7 +94,9 @@ impl Drop for Project {
 
 /// The names and texts of the files on the page: blocks that begin with the name in a comment.
 fn page_files() -> Vec<(String, String)> {
-    let page = include_str!("../../docs/reference/rust.md");
+    // integration/last-release runs this test with the manual of the last release.
+    let manual = env::var("HOLLOWCAST_LAST_MANUAL").unwrap_or_else(|_| REPOSITORY.to_owned());
+    let page = fs::read_to_string(format!("{manual}/docs/reference/rust.md")).unwrap();
     let blocks =
         page.split("```").skip(1).step_by(2).filter_map(|block| block.split_once('\n')?.1.split_once('\n'));
     let files = blocks.filter_map(|(first, text)| {

@@ -126,7 +126,7 @@ fn without_times_and_hashes(word: &str) -> String {
 }
 
 /// Whether `actual` matches `expected`, in which `...` stands for any number of lines.
-fn matches(expected: &[String], actual: &[String]) -> bool {
+pub(crate) fn matches(expected: &[String], actual: &[String]) -> bool {
     match expected.split_first() {
         None => actual.is_empty(),
         Some((first, rest)) if first == "..." => {
@@ -211,7 +211,25 @@ fn follow(page: &str) {
 }
 
 /// Does what the blocks of a page say, and calls `after_step` after each command and each file. Programs in `bin` of the sandbox replace others.
-pub(crate) fn follow_in(sandbox: &Sandbox, page: &str, mut after_step: impl FnMut()) {
+pub(crate) fn follow_in(sandbox: &Sandbox, page: &str, after_step: impl FnMut()) {
+    follow_with(sandbox, page, |run| matches(&run.shown, &run.printed), after_step);
+}
+
+/// A command of a page that has run. Both outputs are without their varying parts.
+pub(crate) struct Run<'p> {
+    pub(crate) command: &'p str,
+    pub(crate) status: i32,
+    pub(crate) shown: Vec<String>,
+    pub(crate) printed: Vec<String>,
+}
+
+/// Like [`follow_in`], but `is_right` judges each command.
+pub(crate) fn follow_with(
+    sandbox: &Sandbox,
+    page: &str,
+    is_right: fn(&Run) -> bool,
+    mut after_step: impl FnMut(),
+) {
     let mut shell = Shell { folder: sandbox.folder(), status: 0, exports: String::new() };
     let (mut run, mut background) = (0, Vec::new());
     for block in blocks(page) {
@@ -219,11 +237,11 @@ pub(crate) fn follow_in(sandbox: &Sandbox, page: &str, mut after_step: impl FnMu
             ["console"] => {
                 for (command, output) in commands(&block) {
                     let came = shell.run(command);
-                    let expected: Vec<String> = output.iter().map(|line| comparable(line)).collect();
-                    let actual: Vec<String> = came.lines().map(comparable).collect();
+                    let shown = output.iter().map(|line| comparable(line)).collect();
+                    let (status, printed) = (shell.status, came.lines().map(comparable).collect());
                     assert!(
-                        matches(&expected, &actual),
-                        "$ {command}\n{came}\nis not\n{}",
+                        is_right(&Run { command, status, shown, printed }),
+                        "$ {command}\n{came}\nwith the status {status} is not\n{}",
                         output.join("\n")
                     );
                     run += 1;
@@ -243,6 +261,32 @@ pub(crate) fn follow_in(sandbox: &Sandbox, page: &str, mut after_step: impl FnMu
         }
     }
     assert!(run >= 3, "{run} commands");
+}
+
+/// Runs the commands of the production checklist. Folders stand in for the buckets. `serve` is left out, because it
+/// never ends.
+pub(crate) fn follow_checklist(page: &str) {
+    let sandbox = Sandbox::new();
+    sandbox.file("airports.csv", "icao,name,elevation,zip,opened\nEDDF,Frankfurt,364,60547,1936-07-08\n");
+    let mut shell = Shell { folder: sandbox.folder(), status: 0, exports: String::new() };
+    let mut succeed = |command: &str| {
+        let output = shell.run(command);
+        assert_eq!(shell.status, 0, "$ {command}\n{output}");
+    };
+    let checklist = page.replace("\\\n", "").replace("s3://", "./");
+    let commands: Vec<&str> = blocks(&checklist)
+        .into_iter()
+        .flat_map(|block| block.lines)
+        .filter(|line| line.starts_with("hollowcast ") && !line.starts_with("hollowcast serve "))
+        .collect();
+    assert!(commands.len() >= 10, "{commands:?}");
+    for command in commands {
+        succeed(command);
+        if command.starts_with("hollowcast publish ") {
+            // The rehearsal needs a second version.
+            succeed("hollowcast set ./acme-data/airports EDDF name=Rhein-Main");
+        }
+    }
 }
 
 #[test]
@@ -269,30 +313,9 @@ mod busy {
         follow(&page("cli/tests/transcripts/rollouts.txt"));
     }
 
-    /// Folders stand in for the buckets. `serve` is left out, because it never ends.
     #[test]
     fn the_commands_of_the_production_checklist_succeed() {
-        let sandbox = Sandbox::new();
-        sandbox.file("airports.csv", "icao,name,elevation,zip,opened\nEDDF,Frankfurt,364,60547,1936-07-08\n");
-        let mut shell = Shell { folder: sandbox.folder(), status: 0, exports: String::new() };
-        let mut succeed = |command: &str| {
-            let output = shell.run(command);
-            assert_eq!(shell.status, 0, "$ {command}\n{output}");
-        };
-        let checklist = page("docs/production.md").replace("\\\n", "").replace("s3://", "./");
-        let commands: Vec<&str> = blocks(&checklist)
-            .into_iter()
-            .flat_map(|block| block.lines)
-            .filter(|line| line.starts_with("hollowcast ") && !line.starts_with("hollowcast serve "))
-            .collect();
-        assert!(commands.len() >= 10, "{commands:?}");
-        for command in commands {
-            succeed(command);
-            if command.starts_with("hollowcast publish ") {
-                // The rehearsal needs a second version.
-                succeed("hollowcast set ./acme-data/airports EDDF name=Rhein-Main");
-            }
-        }
+        follow_checklist(&page("docs/production.md"));
     }
 }
 

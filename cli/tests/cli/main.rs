@@ -48,6 +48,8 @@ mod json;
 mod json_logs;
 mod killed;
 mod labels;
+#[cfg(feature = "services")]
+mod last_manual;
 mod library;
 mod loads;
 mod long_lives;

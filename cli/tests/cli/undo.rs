@@ -250,7 +250,7 @@ fn section(path: &str, heading: &str) -> String {
 }
 
 /// Returns a page that publishes good prices, and then bad ones with `options`.
-fn incident(options: &str) -> String {
+pub(crate) fn incident(options: &str) -> String {
     format!(
         "```csv prices.csv\nid,price\ntea,3\nmilk,1\n```\n\
          ```console\n$ hollowcast publish ./data/prices prices.csv --type Price --key id\n...\n\

@@ -2,7 +2,7 @@
 
 mod commands;
 mod mirrors;
-mod page;
+pub(crate) mod page;
 #[cfg(feature = "services")]
 mod readiness;
 mod recovery;

@@ -21,7 +21,7 @@ esac
 "#;
 
 /// Prepares `openssl`, and returns the placeholders of the page with their public keys.
-fn prepare_keys(sandbox: &Sandbox) -> [(String, String); 3] {
+pub(crate) fn prepare_keys(sandbox: &Sandbox) -> [(String, String); 3] {
     fs::create_dir(sandbox.folder().join("bin")).unwrap();
     fs::set_permissions(sandbox.file("bin/openssl", OPENSSL), fs::Permissions::from_mode(0o755)).unwrap();
     [1, 2, 3].map(|number| {
@@ -34,7 +34,7 @@ fn prepare_keys(sandbox: &Sandbox) -> [(String, String); 3] {
 }
 
 /// Replaces the placeholders in a trust file, as its reader would.
-fn fill_in(path: &Path, id: &str, keys: &[(String, String)]) {
+pub(crate) fn fill_in(path: &Path, id: &str, keys: &[(String, String)]) {
     if let Ok(text) = fs::read_to_string(path) {
         let text = keys.iter().fold(text.replace("<id>", id), |text, (name, key)| text.replace(name, key));
         fs::write(path, text).unwrap();
