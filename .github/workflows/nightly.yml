@@ -36,7 +36,7 @@ jobs:
       # These suites compile dependencies with their own settings. All others share the cache of `features`.
       BUILD: ${{ contains(fromJSON('["quick", "lints", "platforms", "packages", "fuzz"]'), matrix.suite) && matrix.suite || 'features' }}
     steps:
-      # The tests of earlier releases need the whole history.
+      # The tests of the last release need the whole history.
       - uses: actions/checkout@v5
         with: { fetch-depth: 0, persist-credentials: false }
       - run: .github/disk.sh start

@@ -19,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      # The tests of earlier releases need the whole history.
+      # The tests of the last release need the whole history.
       - uses: actions/checkout@v5
         with: { fetch-depth: 0, persist-credentials: false }
       # .ci/run discards its cache unless much of the disk is free beside it.

@@ -54,7 +54,7 @@ def has_typed_fields(trial: Trial) -> bool:
 def publish(trial: Trial, writer: str, shape: str) -> None:
     """Accepts a loss only after its refusal."""
     lost = sorted(trial.newest.filled - fields_of(SHAPES[shape]).keys())
-    # JSON and dicts only warn of a nested number that cannot be null, because release 0.2.1 let it go.
+    # JSON and dicts only warn of a nested number that cannot be null.
     only_warned = {"stock", "size.width", "size.depth"} if has_typed_fields(trial) else {"stock"}
     if trial.publish(writer, shape):
         trial.expect(

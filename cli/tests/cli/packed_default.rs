@@ -10,7 +10,6 @@ use crate::support::{RunResult, Sandbox};
 
 const ITEM: [&str; 2] = ["--type=Item", "--key=id"];
 const TEA: &str = "id,name\n1,tea\n";
-const WARNING: &str = "upgrade all consumers, agents, mirrors and writers first";
 
 /// The setting of each version, newest first.
 fn settings(sandbox: &Sandbox) -> Vec<bool> {
@@ -24,7 +23,7 @@ fn settings(sandbox: &Sandbox) -> Vec<bool> {
 }
 
 #[test]
-fn a_new_dataset_is_packed_without_a_word_about_older_releases() {
+fn a_new_dataset_is_packed() {
     for choice in [&[][..], &["--packed"]] {
         let (sandbox, file) = (Sandbox::new(), "id,name,cost,from,to\n1,tea,3,1,2\n");
         let options = [&ITEM, &["--omit=cost"][..], choice].concat();
@@ -34,7 +33,6 @@ fn a_new_dataset_is_packed_without_a_word_about_older_releases() {
             sandbox.run("rules", &["--max-removed=Item=1", "--no-overlap=from,to"]),
         ];
         let said = runs.map(|run| run.succeeds().stderr).concat();
-        assert!(!said.contains("older") && !said.contains("release"), "{said}");
         assert!(said.contains("Spark cannot check --no-overlap"), "{said}");
         assert_eq!((sandbox.snapshot_formats(), settings(&sandbox)), (vec![3], vec![true]));
     }
@@ -44,19 +42,19 @@ fn a_new_dataset_is_packed_without_a_word_about_older_releases() {
 fn only_the_flag_changes_the_setting_and_the_dataset_remembers_it() {
     let sandbox = Sandbox::new();
     let file = sandbox.file("1.csv", TEA).display().to_string();
-    let warns = |verb, rest: &[&str]| {
+    let run = |verb, rest: &[&str]| {
         let run = sandbox.command(verb).args(rest).env("HOLLOWCAST_PACKED", "true").run_to_end();
-        RunResult::from(run).succeeds().stderr.contains(WARNING)
+        RunResult::from(run).succeeds();
     };
-    assert!(!warns("publish", &[&file, ITEM[0], ITEM[1], "--packed=false"]));
-    assert!(!warns("set", &["1", "name=cocoa", "--snapshot-every=1"]));
-    assert!(warns("publish", &[&file, "--packed", "--dry-run"]));
-    assert!(warns("publish", &["--packed", &file]));
-    assert!(!warns("set", &["1", "name=coffee"]));
-    assert!(!warns("snapshot", &[]));
-    assert!(!warns("publish", &[&file, "--packed=false"]));
+    run("publish", &[&file, ITEM[0], ITEM[1], "--packed=false"]);
+    run("set", &["1", "name=cocoa", "--snapshot-every=1"]);
+    run("publish", &[&file, "--packed", "--dry-run"]);
+    run("publish", &["--packed", &file]);
+    run("set", &["1", "name=coffee"]);
+    run("snapshot", &[]);
+    run("publish", &[&file, "--packed=false"]);
     // A rollback restores records, and not the setting.
-    assert!(!warns("rollback", &["4"]));
+    run("rollback", &["4"]);
     assert_eq!(sandbox.snapshot_formats(), [1, 1, 3, 3, 1, 1]);
     assert_eq!(settings(&sandbox), [false, false, true, true, false, false]);
     assert_eq!(sandbox.run("versions", &["--json"]).json()[2]["tags"], json!({}));
@@ -94,7 +92,7 @@ fn the_producer_service_has_a_key_for_packed_snapshots() {
         let service =
             crate::support::service::Service::spawn(&sandbox, "produce", &mut produce(&sandbox, value));
         service.logs("published version 1");
-        assert_eq!((sandbox.snapshot_formats(), service.log().contains(WARNING)), (vec![format], false));
+        assert_eq!(sandbox.snapshot_formats(), [format]);
     }
 }
 

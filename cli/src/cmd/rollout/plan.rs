@@ -9,7 +9,7 @@ const NO_CHECKS: &str = "none";
 
 #[derive(Args, Debug)]
 pub(super) struct PlanArgs {
-    /// Canary rollout plan of rings and wait times, such as canary:10m,10%:20m,100%; upgrade all consumers before the first rollout
+    /// Canary rollout plan of rings and wait times, such as canary:10m,10%:20m,100%
     #[arg(long, value_name = "RING:WAIT,...")]
     plan: Option<Plan>,
     /// Rollout gates for each ring: `reports` (the reports of consumers), any gate in the controller's configuration,
