@@ -71,6 +71,10 @@ pub mod derive {
     pub use crate::record::private::*;
 }
 
+pub mod advice {
+    pub use crate::advice::command_line::quoted;
+}
+
 pub mod agent {
     pub use crate::agent::{Program, converse, converse_with_parent};
 }

@@ -47,6 +47,16 @@ impl<T> Reloadable<T> {
     /// A file that is being written can be valid and incomplete. So the result counts only if the files stay the same
     /// for the time `settling`, and while they are loaded.
     pub fn reload<E: Display>(&mut self, settling: Duration, load: impl FnOnce() -> Result<T, E>) {
+        self.reload_or_warn("stays as it was", settling, load);
+    }
+
+    /// As [`Reloadable::reload`], for an owner that tells the log another `consequence` of broken files.
+    pub fn reload_or_warn<E: Display>(
+        &mut self,
+        consequence: &str,
+        settling: Duration,
+        load: impl FnOnce() -> Result<T, E>,
+    ) {
         let found = contents(&self.files);
         if self.failure.is_none() && self.loaded.as_ref() == Some(&found) {
             return;
@@ -64,7 +74,7 @@ impl<T> Reloadable<T> {
             Err(error) => {
                 let failure = Some(error.to_string());
                 if failure != self.failure {
-                    tracing::warn!("{} stays as it was: {error}", self.what);
+                    tracing::warn!("{} {consequence}: {error}", self.what);
                 }
                 self.failure = failure;
             }

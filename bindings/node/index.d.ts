@@ -168,9 +168,9 @@ export interface StateOptions {
   budget?: string | number;
   /** The size that all files never exceed. A version that does not fit is refused. Default: none. */
   limit?: string | number;
-  /** The permissions of new folders. Default: `0o750`. */
+  /** The permissions of new folders. Default: `0o750`, limited by the umask. */
   directoryMode?: string | number;
-  /** The permissions of new files. Default: `0o440`. */
+  /** The permissions of new files. Default: `0o440`, limited by the umask. */
   fileMode?: string | number;
   /** The number of the group of new folders and files. */
   group?: string | number;

@@ -1,16 +1,16 @@
 //! Words advice so that its options can be pasted into a shell.
 
-use hollowcast::advice::Message;
+use hollowcast::advice::{Message, command_line};
 use hollowcast::error::without_secrets;
 use hollowcast::internal::prelude::*;
-use hollowcast_records::internal::shell::{for_shell, quoted};
+use hollowcast_records::internal::shell::quoted;
 
 use crate::arguments::Common;
 use crate::output::redacted;
 
 /// Words the advice in a message, and hides its secrets. Options that belong together lose the words between them.
 pub(crate) fn pasteable(message: Message) -> Message {
-    let text = message.worded(for_shell).redacted(redacted);
+    let text = message.worded(command_line).redacted(redacted);
     let text =
         text.replace(" and pass --", " --").replace(" and name the columns with --names ", " --names ");
     Message::new(text).into_data()

@@ -33,9 +33,9 @@ func get[T any](service, dataset, typeName, key string) (record *T, version stri
 	switch answer.StatusCode {
 	case http.StatusOK:
 		record = new(T)
-		return record, answer.Header.Get("ETag"), json.NewDecoder(answer.Body).Decode(record)
+		return record, answer.Header.Get("Hollowcast-Version"), json.NewDecoder(answer.Body).Decode(record)
 	case http.StatusNotFound:
-		return nil, answer.Header.Get("ETag"), nil
+		return nil, answer.Header.Get("Hollowcast-Version"), nil
 	default:
 		return nil, "", fmt.Errorf("%s answered %s", address, answer.Status)
 	}

@@ -50,6 +50,8 @@ reader:
   # Or a service account that exists, for example one with EKS Pod Identity.
   serviceAccount: ""
 
+  # Readers need a token, from `secrets` or `tokensSecret`. With true, they also start without one, and everybody who reaches them can read all records.
+  allowAnonymous: false
   # Existing Secrets whose keys become environment variables, such as AWS_ACCESS_KEY_ID or NATS_PASSWORD.
   # HOLLOWCAST_HTTP_TOKEN is a token that all requests then need.
   secrets: []
@@ -248,6 +250,7 @@ kv:
   tlsSecret: ""
 
   # The permissions of certificates, as in docs/kv-security.md. The chart adds those of the nodes and the feed.
+  # With any of them, the readers need tokens.
   access:
     peers: []
     clients: []
@@ -293,13 +296,16 @@ kv:
     sidecars: []
     pod: {}
 
-# Opens the readers' pages and API to the outside, if there is a host. Set reader.tokensSecret, or HOLLOWCAST_HTTP_TOKEN in reader.secrets, unless everybody there may read the data.
+# Opens the readers' pages and API to the outside, if there is a host. With reader.allowAnonymous, everybody there can read the data.
 # With reader.tlsSecret, tell the ingress controller that the readers speak HTTPS, unless it follows the appProtocol of the Service.
 ingress:
   host: ""
   className: ""
   annotations: {}
+  # The Secret with the certificate of the host.
   tlsSecret: ""
+  # With true, the ingress needs no tlsSecret, for example because a load balancer has the certificate.
+  allowPlaintext: false
 
 # `helm test` looks a record up through the readers' Service.
 test:

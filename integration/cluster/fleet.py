@@ -46,6 +46,8 @@ def values(tag: str) -> Object:
         "env": STORE,
         "trustConfigMap": "trust",
         "reader": {
+            # The chart of the last release lacks this value.
+            **({} if tag == "released" else {"allowAnonymous": True}),
             "canary": {"replicas": 1},
             "resources": limited,
             "state": {"emptyDir": {"sizeLimit": DISK}},

@@ -54,7 +54,7 @@ def try_key_value_store(folder: Path) -> None:
     feed = {"tlsSecret": "feed-tls", "resources": SMALL}
     kv = {"enabled": True, "tlsSecret": "node-tls", "resources": SMALL, "feed": feed}
     common = {"url": "s3://acme-data/flags", "image": image("today"), "bus": BUS, "env": STORE}
-    helm_upgrade({**common, "reader": {"replicas": 1}, "kv": kv})
+    helm_upgrade({**common, "reader": {"replicas": 1, "allowAnonymous": True}, "kv": kv})
     kubectl("exec", "hollowcast-kv-0", "--", "hollowcast-kv", "set", "checkout", "on")
     say(kubectl("exec", "hollowcast-kv-0", "--", "hollowcast-kv", "status"))
     await_records(1)

@@ -93,6 +93,9 @@ check_chart() {
     local minimal=(--values "$chart/ci/minimal-values.yaml")
     refuses "url is missing"
     refuses "image is missing"
+    refuses "set reader.allowAnonymous=true" "${minimal[@]}" --set reader.allowAnonymous=false
+    refuses "ingress.tlsSecret is missing" "${minimal[@]}" --set ingress.host=data.example.com
+    refuses "ingress.tlsSecret is missing" --values "$chart/ci/guarded-values.yaml" --set ingress.tlsSecret=
     refuses "enabled=false has no effect" "${minimal[@]}" --set enabled=false
     refuses "bus must begin with" "${minimal[@]}" --set bus=amqp://ann:secret@host
     refuses "url must begin with" "${minimal[@]}" --set url=nats://ann:secret@host
@@ -139,6 +142,9 @@ check_chart() {
     refuses "kv.replicas is below kv.founders" "${kv[@]}" --set kv.replicas=2
     refuses "/kv/rebalance" "${minimal[@]}" --set kv.rebalance.by=bytes
     refuses "kv.access has no effect" "${kv[@]}" --set kv.tls.enabled=false
+    for open in reader.secrets=null reader.allowAnonymous=true reader.config.http.allow_anonymous=true; do
+        refuses "the readers need tokens too" "${kv[@]}" --set "$open"
+    done
     refuses "would both publish" "${kv[@]}" --set producer.enabled=true
     diff -I '^  replicas:' "$output/kv.yaml" <(render kv "$chart" "${kv[@]}" --set kv.replicas=7) || fail "more nodes must change nothing but their number"
 
@@ -181,8 +187,10 @@ check_configuration() {
     accepts_keys reader service/serve.toml bus state_dir trust
     accepts_keys producer service/produce.toml bus state_dir trust signing_key
     for file in deploy/serve.toml "$output"/*.serve.toml; do
-        # The files of Secrets exist only in a pod.
-        HOLLOWCAST_HTTP_TOKENS_FILE='' HOLLOWCAST_HTTP_TLS_CERTIFICATE='' HOLLOWCAST_HTTP_TLS_KEY='' \
+        # Secrets exist only in a pod, so a variable stands in for their tokens.
+        local token=(HOLLOWCAST_HTTP_TOKEN=example)
+        if grep -q '^allow_anonymous = true' "$file"; then token=(); fi
+        env "${token[@]}" HOLLOWCAST_HTTP_TOKENS_FILE='' HOLLOWCAST_HTTP_TLS_CERTIFICATE='' HOLLOWCAST_HTTP_TLS_KEY='' \
             "$target/debug/hollowcast" serve --config "$file" --check >/dev/null || fail "hollowcast serve refuses $file"
     done
     for file in deploy/producer.toml deploy/postgres.toml "$output"/*.producer.toml; do

@@ -181,7 +181,7 @@ test_go() {
 
 test_chart() {
     local image=${IMAGE:-registry.example.com/hollowcast}:$VERSION
-    local render=("$tools/helm/helm" template shop "$dist/hollowcast-chart-$VERSION.tgz" --kube-version 1.30 --set url=s3://shop/items)
+    local render=("$tools/helm/helm" template shop "$dist/hollowcast-chart-$VERSION.tgz" --kube-version 1.30 --set url=s3://shop/items --set reader.allowAnonymous=true)
     [ -n "$IMAGE" ] || render+=(--set "image=$image")
     # The alerts and the dashboard are files beside the templates.
     "${render[@]}" --set monitoring.enabled=true >objects.yaml

@@ -59,7 +59,8 @@ impl Service {
 
     /// Sends a request with `headers`, which end with line breaks, and returns status, head and body of the answer.
     async fn get(&self, path: &str, headers: &str) -> (u16, String, String) {
-        self.send(format!("GET {path} HTTP/1.1\r\nhost: here\r\nconnection: close\r\n{headers}\r\n")).await
+        self.send(format!("GET {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n{headers}\r\n"))
+            .await
     }
 
     /// Sends `request` as it is.
@@ -83,7 +84,7 @@ impl Service {
         let length = body.len();
         let headers = format!("content-type: application/json\r\ncontent-length: {length}");
         self.send(format!(
-            "POST {path} HTTP/1.1\r\nhost: here\r\nconnection: close\r\n{headers}\r\n\r\n{body}"
+            "POST {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n{headers}\r\n\r\n{body}"
         ))
         .await
     }
@@ -205,7 +206,7 @@ async fn a_lookup_is_refused_at_the_limit_of_concurrent_requests() {
     let mut slow = TcpStream::connect(service.address).unwrap();
     slow.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     let headers = "content-type: application/json\r\ncontent-length: 3\r\nexpect: 100-continue";
-    write!(slow, "POST /api/movies/Movie HTTP/1.1\r\nhost: here\r\n{headers}\r\n\r\n").unwrap();
+    write!(slow, "POST /api/movies/Movie HTTP/1.1\r\nhost: localhost\r\n{headers}\r\n\r\n").unwrap();
     // The service asks for the body when the request has its place.
     let mut status = [0; 12];
     slow.read_exact(&mut status).unwrap();
@@ -218,7 +219,9 @@ async fn a_lookup_is_refused_at_the_limit_of_concurrent_requests() {
 async fn a_client_that_reconnects_learns_of_the_version_that_it_missed() {
     let service = Service::start(|_, _| {}).await;
     let mut events = connect(service.address);
-    events.write_all(b"GET /api/movies/events HTTP/1.1\r\nhost: here\r\nlast-event-id: 5\r\n\r\n").unwrap();
+    events
+        .write_all(b"GET /api/movies/events HTTP/1.1\r\nhost: localhost\r\nlast-event-id: 5\r\n\r\n")
+        .unwrap();
     let event = lines(events).find_map(|line| line.strip_prefix("data:").map(parse)).unwrap();
     assert_eq!([&event["from"], &event["version"]], [5, 1]);
 }
@@ -267,8 +270,9 @@ mod busy {
         let title = |version| Movie::new(7, version).title;
         let (status, head, body) = service.get("/api/movies/Movie/7", "").await;
         assert_eq!((status, parse(&body)["title"].as_str()), (200, Some(title(0).as_str())));
-        assert!(head.contains("etag: \"1\"") && head.contains("x-content-type-options: nosniff"), "{head}");
-        let known = "if-none-match: W/\"3\", \"1\"\r\n";
+        assert!(head.contains("etag: \"1-") && head.contains("x-content-type-options: nosniff"), "{head}");
+        let tag = head.lines().find_map(|line| line.strip_prefix("etag: ")).unwrap();
+        let known = &format!("if-none-match: W/\"3\", {tag}\r\n");
         assert_eq!(service.get("/api/movies/Movie/7", known).await.0, 304);
 
         let (_, _, body) = service.post("/api/movies/Movie", "[3, \"7\", 4000]").await;
@@ -296,7 +300,7 @@ mod busy {
                 .await;
         let _idle = connect(service.address);
         let mut events = connect(service.address);
-        events.write_all(b"GET /api/movies/events HTTP/1.1\r\nhost: here\r\n\r\n").unwrap();
+        events.write_all(b"GET /api/movies/events HTTP/1.1\r\nhost: localhost\r\n\r\n").unwrap();
         events.read_exact(&mut [0; 12]).unwrap();
         service.setup.live.change(0.1);
         service.setup.full().await.unwrap();

@@ -9,7 +9,7 @@ pub fn command_line(advice: &Advice) -> String {
         Words::Option(flag, None) => format!("pass {flag}"),
         // The value must not look like another flag.
         Words::Option(flag, Some(value)) => {
-            format!("pass {flag}{}{}", if value.starts_with('-') { '=' } else { ' ' }, argument(&value))
+            format!("pass {flag}{}{}", if value.starts_with('-') { '=' } else { ' ' }, quoted(&value))
         }
         Words::Sentence(text) => text,
     }
@@ -56,7 +56,7 @@ fn words(advice: &Advice) -> Words {
         Advice::AllowZeroFormulas => Words::Option("--allow-zero-formulas", None),
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),
         Advice::ColumnType { column, to } => pass("--column", &format!("{column}={to}")),
-        Advice::ColumnAsText(column) => format!("pass --column {column}=Text").into(),
+        Advice::ColumnAsText(column) => format!("pass --column {}", quoted(&format!("{column}=Text"))).into(),
         Advice::Comment(prefix) => pass("--comment", prefix),
         Advice::DecimalComma => Words::Option("--decimal-comma", None),
         Advice::Delimiter => Words::Option("--delimiter", None),
@@ -68,7 +68,7 @@ fn words(advice: &Advice) -> Words {
         Advice::Encoding(name) => pass("--encoding", name),
         Advice::Escapes => Words::Option("--escapes", None),
         Advice::ExportAndWiden(column) => {
-            format!("export the records, and publish them with --column {column}=Float64 --widen").into()
+            format!("export the records, and publish them with --column {}=Float64 --widen", quoted(column)).into()
         }
         Advice::Fill { field, column } => pass("--fill", &format!("{field}={column}")),
         Advice::Include(column) => pass("--include", column),
@@ -114,7 +114,8 @@ fn words(advice: &Advice) -> Words {
         Advice::UnpinWithPlan => "run `hollowcast unpin --plan`".into(),
         Advice::WaitOrTakeOver => "wait for it (`--wait`), or take over (`--take-over`)".into(),
         Advice::Widen { column, to } => format!(
-            "pass --widen with all records to make the field {to} (in a first version: --column {column}={to})"
+            "pass --widen with all records to make the field {to} (in a first version: --column {}={to})",
+            quoted(column)
         ).into(),
         Advice::Term(term) => name(term).into(),
     }
@@ -125,8 +126,11 @@ fn pass(flag: &'static str, value: &str) -> Words {
 }
 
 /// Quotes a value if a shell needs that.
-fn argument(value: &str) -> String {
-    match value.chars().all(|letter| letter.is_alphanumeric() || "=/._-".contains(letter)) {
+#[must_use]
+pub fn quoted(value: &str) -> String {
+    match !value.is_empty()
+        && value.chars().all(|letter| letter.is_alphanumeric() || "=/._-,:%".contains(letter))
+    {
         true => value.to_owned(),
         false => format!("'{}'", value.replace('\'', r"'\''")),
     }
@@ -141,8 +145,10 @@ fn name(term: &Term) -> String {
         Term::WidenOption => "--widen".into(),
         Term::ReferenceOption => "--reference".into(),
         Term::KeyOption => "--key".into(),
-        Term::Key { type_name: Some(name), columns } => format!("--key {name}={}", columns.join(",")),
-        Term::Key { type_name: None, columns } => format!("--key {}", columns.join(",")),
+        Term::Key { type_name: Some(name), columns } => {
+            format!("--key {name}={}", quoted(&columns.join(",")))
+        }
+        Term::Key { type_name: None, columns } => format!("--key {}", quoted(&columns.join(","))),
         Term::PlanOption => "--plan".into(),
         Term::Type(name) => format!("--type {name}"),
     }

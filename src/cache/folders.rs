@@ -64,7 +64,7 @@ impl StateDirectory {
         }
     }
 
-    /// Sets mode and group of a new file or directory. The umask of the process does not apply, and an inherited setgid bit stays.
+    /// Sets mode and group of a new file or directory. Only the default modes follow the umask. An inherited setgid bit stays.
     pub(super) fn set_access(&self, file: &File, path: &Path, mode: u32) -> Result<(), CacheError> {
         if let Some(group) = self.options().group {
             fchown(file, None, Some(group))

@@ -60,6 +60,7 @@ mod spool;
 mod store;
 mod temporary;
 mod trim;
+mod umask;
 mod writer;
 
 pub(crate) use check_note::{CheckFile, CheckProgress};

@@ -2,6 +2,8 @@
 
 use std::sync::OnceLock;
 
+use super::umask::umask;
+
 /// The default budget on a large disk. That holds a few large datasets.
 const DEFAULT_BUDGET_BYTES: u64 = 20 << 30;
 
@@ -28,9 +30,9 @@ pub struct StateDirectoryOptions {
     /// If both budgets have their defaults, there are also at most half as many unused sections as sections in use, or
     /// 64 if that is more.
     pub budget_sections: u64,
-    /// Mode of created directories. Default: 0750.
+    /// Mode of created directories. Default: 0750, without the group's permissions that the umask removes.
     pub directory_mode: u32,
-    /// Mode of created files. Default: 0440.
+    /// Mode of created files. Default: 0440, without the group's permission if the umask removes it.
     pub file_mode: u32,
     /// Group id of created directories and files. Default: chosen by the operating system.
     pub group: Option<u32>,
@@ -38,11 +40,13 @@ pub struct StateDirectoryOptions {
 
 impl Default for StateDirectoryOptions {
     fn default() -> Self {
+        // The owner's permissions are needed to use the directory.
+        let allowed = !(umask() & 0o077);
         let options = Self {
             budget_bytes: DEFAULT_BUDGET_BYTES,
             budget_sections: DEFAULT_BUDGET_SECTIONS,
-            directory_mode: 0o750,
-            file_mode: 0o440,
+            directory_mode: 0o750 & allowed,
+            file_mode: 0o440 & allowed,
             group: None,
         };
         options.with_settings_of_process()

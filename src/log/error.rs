@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use crate::advice::command_line::quoted;
 use crate::advice::{Advice, Message};
 use crate::error::{Classify, ErrorKind};
 use crate::identifiers::{DatasetId, Epoch, Sequence, Version};
@@ -88,7 +89,8 @@ pub enum LogError {
     /// The dataset is a mirror.
     #[error(
         "{dataset} is a mirror, which only follows its source; write to the source, or if that is lost, \
-         run `hollowcast mirror {dataset} --promote`"
+         run `hollowcast mirror {} --promote`",
+        quoted(.dataset)
     )]
     Mirror {
         /// The place of the dataset.

@@ -111,3 +111,18 @@ fn only_the_wording_of_the_command_line_names_its_flags() {
     }
     assert!(found.is_empty(), "use a variant of `Advice` instead of a flag: {found:#?}");
 }
+
+#[test]
+fn the_columns_in_advice_are_quoted_for_a_shell() {
+    let column = || "it's $5".to_owned();
+    for advice in [
+        Advice::ColumnAsText(column()),
+        Advice::ExportAndWiden(column()),
+        Advice::Omit(column()),
+        Advice::Widen { column: column(), to: "Int64".to_owned() },
+        Advice::Term(Term::Key { type_name: None, columns: vec![column()] }),
+    ] {
+        let text = hollowcast::advice::command_line(&advice);
+        assert!(text.contains(r" 'it'\''s $5"), "{text}");
+    }
+}

@@ -18,11 +18,11 @@ pub struct StateFlags {
     #[arg(long, env = "HOLLOWCAST_STATE_LIMIT", value_name = "SIZE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("limit", text))]
     state_limit: Option<StateSetting>,
-    /// Permissions of new folders in the state directory; 2770 shares them with a group [default: 0750]
+    /// Permissions of new folders in the state directory; 2770 shares them with a group [default: 0750, limited by the umask]
     #[arg(long, env = "HOLLOWCAST_STATE_DIRECTORY_MODE", value_name = "MODE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("directory_mode", text))]
     state_directory_mode: Option<StateSetting>,
-    /// Permissions of new files in the state directory [default: 0440]
+    /// Permissions of new files in the state directory [default: 0440, limited by the umask]
     #[arg(long, env = "HOLLOWCAST_STATE_FILE_MODE", value_name = "MODE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("file_mode", text))]
     state_file_mode: Option<StateSetting>,

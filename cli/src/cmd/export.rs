@@ -27,7 +27,7 @@ const STDOUT: &str = "/dev/stdout";
   hollowcast export ./data/airports > airports.jsonl
   hollowcast export ./data/airports --version 3 --sorted
   hollowcast export ./data/airports --out airports.parquet
-  hollowcast export ./data/airports --spreadsheet --delimiter ';' --bom > for-excel.csv
+  hollowcast export ./data/airports --bom --delimiter ';' > for-excel.csv
   hollowcast export ./data/shop --out ./shop-export")]
 // The flags are independent of each other.
 #[allow(clippy::struct_excessive_bools)]
@@ -50,10 +50,10 @@ pub(crate) struct Export {
     /// Character between the cells of CSV, or `tab` [default: ,]
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<Delimiter>,
-    /// Begin CSV with a byte order mark, by which Excel recognises UTF-8
+    /// Begin CSV with a byte order mark, by which Excel recognises UTF-8; implies --spreadsheet
     #[arg(long)]
     bom: bool,
-    /// Write CSV that is safe to open in a spreadsheet: a string that begins with =, +, - or @ gets a ' in front
+    /// Write CSV that is safe to open in a spreadsheet: a string that looks like a formula, a number or a date gets a ' in front
     #[arg(long)]
     spreadsheet: bool,
     /// Write to a file NAME.FORMAT, or to a folder; the folder gets a file TYPE.FORMAT for each type, and is created if it does not exist
@@ -113,8 +113,13 @@ impl Export {
         Ok(exit::DONE)
     }
 
+    /// Only spreadsheets need a byte order mark.
+    fn is_for_spreadsheet(&self) -> bool {
+        self.spreadsheet || self.bom
+    }
+
     fn format(&self) -> Format {
-        self.format.or(self.format_of_out()).unwrap_or(if self.spreadsheet {
+        self.format.or(self.format_of_out()).unwrap_or(if self.is_for_spreadsheet() {
             Format::Csv
         } else {
             Format::Jsonl
@@ -213,7 +218,7 @@ impl Export {
             Format::Csv => {
                 let delimiter = self.delimiter.unwrap_or(Delimiter::COMMA);
                 let options = CsvOptions { delimiter, byte_order_mark: self.bom };
-                match self.spreadsheet {
+                match self.is_for_spreadsheet() {
                     true => exporter.spreadsheet(rows, options, out)?,
                     false => exporter.csv(rows, options, out)?,
                 }

@@ -12,6 +12,7 @@ use hollowcast::internal::producer::Scope;
 use hollowcast::internal::rules::{self, Revision, Rule};
 use hollowcast::producer::{CycleOptions, Writer};
 use hollowcast::{Dataset, Error, ErrorKind, Producer, Schema};
+use hollowcast_records::internal::shell::quoted;
 use hollowcast_records::internal::stored::LimitReview;
 use hollowcast_records::internal::{is_fed_unchecked, stored};
 use hollowcast_records::publication::{Checks, Require, Rules};
@@ -234,12 +235,8 @@ fn warn_of_spelling(rules: &[Rule], schema: Option<&Schema>) {
 
 /// Returns a rule as a shell takes it.
 fn option(Rule { kind, text }: &Rule) -> String {
-    let is_plain = text.chars().all(|letter| letter.is_ascii_alphanumeric() || "%=:,._".contains(letter));
-    let option = match is_plain {
-        true => format!("--{kind} {text}"),
-        false => format!("--{kind} '{}'", text.replace('\'', r"'\''")),
-    };
-    escaped(option.trim_end()).into_owned()
+    let option = if text.is_empty() { format!("--{kind}") } else { format!("--{kind} {}", quoted(text)) };
+    escaped(&option).into_owned()
 }
 
 fn show(revision: Option<&Revision>, as_json: bool) -> Result<()> {

@@ -42,7 +42,7 @@ pub(crate) struct Serve {
     /// The configuration file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Address and port [default: 127.0.0.1:8080]
+    /// Address and port; beyond loopback, the service needs a token or --allow-anonymous [default: 127.0.0.1:8080]
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
     /// Follow the versions of this ring, such as canary
@@ -86,6 +86,9 @@ struct AccessFlags {
     /// Bearer tokens for authentication, one per line: `shop = { sha256 = "…", read = ["prices"], history = ["flags-*"] }`
     #[arg(long, value_name = "FILE")]
     tokens_file: Option<PathBuf>,
+    /// Listen beyond loopback without a token, so that everybody who reaches the port can read all records
+    #[arg(long)]
+    allow_anonymous: bool,
     /// Serve HTTPS with this TLS certificate (PEM)
     #[arg(long, value_name = "FILE")]
     tls_certificate: Option<PathBuf>,
@@ -106,6 +109,7 @@ struct AccessFlags {
 impl AccessFlags {
     fn apply(self, access: &mut AccessConfiguration) {
         access.tokens_file = self.tokens_file.or(access.tokens_file.take());
+        access.allow_anonymous |= self.allow_anonymous;
         access.tls.certificate = self.tls_certificate.or(access.tls.certificate.take());
         access.tls.key = self.tls_key.or(access.tls.key.take());
         access.access_log = self.access_log.or(access.access_log.take());
@@ -168,6 +172,7 @@ impl Serve {
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.store.extend(common.store_options.iter().cloned());
         configuration.sources().map_err(|error| Usage(error.to_string()))?;
+        configuration.http.check_exposure().map_err(|error| Usage(error.to_string()))?;
         Ok(configuration)
     }
 }

@@ -54,8 +54,9 @@ fn an_export_for_spreadsheets_has_no_formulas() {
     let export = |option| sandbox.run("export", &["--sorted", option]).succeeds().stdout;
     assert_eq!(export("--format=csv"), content);
     let inert =
-        "id,\"'=a\",n\n1,\"'=2*3\",-5\n2,\"'@MAX(1,2)\",\n3,\"' +1\",\n4,\"'-\",\n5,\"b;=1\",\n6,1-2,\n";
+        "id,\"'=a\",n\n1,\"'=2*3\",-5\n2,\"'@MAX(1,2)\",\n3,\"' +1\",\n4,\"'-\",\n5,\"b;=1\",\n6,\"'1-2\",\n";
     assert_eq!(export("--spreadsheet"), inert);
+    assert_eq!(export("--bom"), format!("\u{feff}{inert}"));
     sandbox.run("export", &["--spreadsheet", "--format=jsonl"]).fails(2, &["--format csv"]);
 }
 
@@ -82,4 +83,26 @@ fn keys_of_dots_have_links_that_browsers_follow() {
     }
     found.sort_unstable();
     assert_eq!(found, ["Assam", "Oolong", "Sencha"]);
+}
+
+#[cfg(feature = "services")]
+#[test]
+fn a_page_quotes_the_url_in_its_command_and_downloads_what_export_writes() {
+    use crate::support::waiting::WithDeadline;
+
+    let sandbox = Sandbox::new();
+    let dataset = sandbox.folder().join("R&D data/teas");
+    let run = |verb, arguments: &[&str]| {
+        let mut command = sandbox.program();
+        command.arg(verb).arg(&dataset).args(arguments).current_dir(sandbox.folder());
+        command
+    };
+    sandbox.file("1.csv", "id,code,note\n1,00123,=1+1\n");
+    RunResult::from(run("publish", &["1.csv"]).args(NEW).run_to_end()).succeeds();
+    let mut serve = run("serve", &["--listen=127.0.0.1:0", "--name="]);
+    let service = crate::support::service::Service::spawn(&sandbox, "serve", &mut serve);
+    service.answers("/teas/fleet", "R&amp;D data/teas' --name probe");
+    let expected = "\u{feff}id,code,note\n1,\"'00123\",\"'=1+1\"\n";
+    service.answers("/teas/Tea?format=csv", expected);
+    assert_eq!(RunResult::from(run("export", &["--bom"]).run_to_end()).succeeds().stdout, expected);
 }

@@ -22,13 +22,14 @@ fn find_shows_the_right_spelling() {
         assert!(found.stderr.starts_with("warning: ") && found.stderr.contains(advice), "{found:?}");
     };
     for between in [" ", " AND ", " and ", " && ", "&&", "&", ",", ", ", "; ", "\n", " AND ("] {
-        warns(&format!("title=Kettle{between}price>0"), ": 'title=Kettle' 'price>0'.");
+        warns(&format!("title=Kettle{between}price>0"), ": title=Kettle 'price>0'.");
     }
     for (filter, advice) in [
         ("title = 'Tea pot' And price >= 1 AND sku <> B", r#": 'title="Tea pot"' 'price>=1' 'sku!=B'."#),
         ("title~=kettle list price==4", ": 'title~=kettle' 'list price=4'."),
         ("title!=null AND price IS NOT NULL", ": 'title!=null' 'price!=null'."),
-        ("title=Kettle AND prize>0", ": 'title=Kettle' 'prize>0'."),
+        ("title=Kettle AND prize>0", ": title=Kettle 'prize>0'."),
+        ("title=O'Brien AND sku=A", r": 'title=O'\''Brien' sku=A."),
         ("title>=A and <L", ": 'title>=A' 'title<L'."),
         ("title=Kettle AND sku IN (A, B)", "each with one of ="),
         ("title=Kettle AND sku IN(A,B)", "each with one of ="),
@@ -49,7 +50,7 @@ fn find_shows_the_right_spelling() {
     ] {
         warns(filter, advice);
     }
-    sandbox.run("find", &["price>0 AND title=Kettle"]).fails(2, &["'price>0' 'title=Kettle'"]);
+    sandbox.run("find", &["price>0 AND title=Kettle"]).fails(2, &["'price>0' title=Kettle"]);
     sandbox.run("find", &["price>0", "AND", "title=Kettle"]).fails(2, &["each condition separately"]);
     sandbox.run("find", &[r#"title="Kettle" price>0"#]).fails(2, &["each condition separately"]);
 }

@@ -60,6 +60,23 @@ fn a_service_starts_with_the_record_of_a_deleted_dataset_semantics_35() {
     service.logs("deleted and created again");
 }
 
+fn etag(service: &Service, path: &str) -> String {
+    service.get(path).lines().find_map(|line| line.strip_prefix("etag: ")).unwrap().to_owned()
+}
+
+#[test]
+fn services_that_share_nothing_have_the_same_etag_only_for_the_same_content_semantics_35() {
+    let [old, twin, new] = ["old", "old", "new"].map(|name| {
+        let sandbox = Sandbox::new();
+        publish(&sandbox, &[name]);
+        let service = serve(&sandbox);
+        service.answers(RECORD, "200 OK");
+        etag(&service, RECORD)
+    });
+    assert_eq!(old, twin);
+    assert_ne!(old, new);
+}
+
 mod busy {
     use super::*;
 
@@ -79,7 +96,8 @@ mod busy {
         publish(&sandbox, &["lost-2", "lost-3"]);
         publish(&restored, &["new-2", "new-3"]);
         let service = serve(&sandbox);
-        service.answers(RECORD, "etag: \"3\"");
+        service.answers(RECORD, "lost-3");
+        let (lost, first) = (etag(&service, RECORD), etag(&service, &format!("{RECORD}?version=1")));
         service.answers(&format!("{RECORD}?version=2"), "lost-2");
         service.answers("/api/airports", "lost-2");
         service.logs("ran 0 3");
@@ -92,17 +110,18 @@ mod busy {
         service.logs("ran 3 3");
         service.logs("restored from a backup");
         service.measures("hollowcast_dataset_replaced_total{dataset=\"airports\"} 1");
-        let answer = ask(&service, RECORD, "if-none-match: \"3\"").collect::<Vec<_>>().join("\n");
+        let answer = ask(&service, RECORD, &format!("if-none-match: {lost}")).collect::<Vec<_>>().join("\n");
         for part in ["new-3", "etag: \"3-", "hollowcast-version: 3\n"] {
             assert!(answer.contains(part), "{part} is missing in {answer}");
         }
         let tag = answer.lines().find_map(|line| line.strip_prefix("etag: ")).unwrap();
         assert!(ask(&service, RECORD, &format!("if-none-match: {tag}")).next().unwrap().contains("304"));
         assert!(
-            ask(&service, "/api/airports/events", "last-event-id: 3").any(|line| line.starts_with("id: 3-"))
+            ask(&service, "/api/airports/events", &format!("last-event-id: {}", lost.trim_matches('"')))
+                .any(|line| line.starts_with("id: 3-"))
         );
         assert!(service.get(&format!("{RECORD}?version=2")).contains("new-2"));
-        assert!(service.get(&format!("{RECORD}?version=1")).contains("etag: \"1\""));
+        assert_eq!(etag(&service, &format!("{RECORD}?version=1")), first);
         for path in ["/api/airports", "/api/airports/diff/2/3"] {
             let answer = service.get(path);
             assert!(answer.contains("new-2") && !answer.contains("lost-"), "{answer}");

@@ -51,6 +51,23 @@ fn flags_and_variables_set_modes_and_group() {
 }
 
 #[test]
+fn the_umask_limits_only_the_modes_that_nobody_has_set() {
+    let sandbox = Sandbox::new();
+    publish(&sandbox);
+    let set = ["--state-directory-mode=0750", "--state-file-mode=0440"];
+    for (umask, flags, folder, file) in
+        [("077", &[][..], 0o700, 0o400), ("000", &[], 0o750, 0o440), ("077", &set, 0o750, 0o440)]
+    {
+        let state = sandbox.folder().join(format!("state-{umask}-{}", flags.len()));
+        let mut get = Command::new("sh");
+        get.args(["-c", r#"umask "$0" && exec "$@""#, umask]).arg(sandbox.program().get_program());
+        get.arg("get").arg(sandbox.dataset()).arg("EDDF").args(flags).env("HOLLOWCAST_STATE_DIR", &state);
+        RunResult::from(get.run_to_end()).succeeds();
+        assert_eq!(modes(&state), (folder, [file].into()), "{umask} {flags:?}");
+    }
+}
+
+#[test]
 fn wrong_settings_are_refused_with_an_example() {
     let sandbox = Sandbox::new();
     for (flag, value, example) in [

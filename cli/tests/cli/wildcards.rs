@@ -177,8 +177,6 @@ mod busy {
             rename(&sandbox, &format!("new/old/{folder}"), &format!("data/old/{folder}"));
         }
         service.answers("/api/old/Price/T-1", "\"price\":3");
-        // The ETag differs from that of the former version 1.
-        assert!(service.get("/api/old/Price/T-1").contains("\"1-"));
         service.measures("hollowcast_dataset_version{dataset=\"old\"} 1");
     }
 

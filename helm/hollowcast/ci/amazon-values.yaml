@@ -3,6 +3,7 @@ image: registry.example.com/hollowcast:1
 env:
   - { name: AWS_REGION, value: eu-central-1 }
 reader:
+  allowAnonymous: true
   identity: arn:aws:iam::123456789012:role/hollowcast-consumer
 producer:
   enabled: true

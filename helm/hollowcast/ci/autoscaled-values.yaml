@@ -3,6 +3,7 @@ image: registry.example.com/hollowcast:1
 nameOverride: prices
 fullnameOverride: prices
 reader:
+  allowAnonymous: true
   autoscaling: { enabled: true, minReplicas: 2, maxReplicas: 20, targetCPUUtilizationPercentage: 60 }
   resources:
     requests: { cpu: "1" }

@@ -3,4 +3,5 @@ image: europe-docker.pkg.dev/acme/images/hollowcast@sha256:9f86d081884c7d659a2fe
 env:
   - { name: HOLLOWCAST_FLEET, value: "gs://acme-reports" }
 reader:
+  allowAnonymous: true
   identity: hollowcast-consumer@acme.iam.gserviceaccount.com

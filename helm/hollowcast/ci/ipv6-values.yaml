@@ -1,6 +1,7 @@
 url: s3://acme-data/airports
 image: registry.example.com/hollowcast:1
 reader:
+  allowAnonymous: true
   config:
     http: { listen: "[::]:8080" }
   pod:

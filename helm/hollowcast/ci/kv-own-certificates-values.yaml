@@ -1,5 +1,7 @@
 url: s3://acme-data/reference/*
 image: registry.example.com/hollowcast:1
+reader:
+  allowAnonymous: true
 kv:
   enabled: true
   founders: 5

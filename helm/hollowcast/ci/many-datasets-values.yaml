@@ -1,6 +1,7 @@
 url: s3://acme-data/reference/*
 image: registry.example.com/hollowcast:1
 reader:
+  allowAnonymous: true
   replicas: 12
   config:
     name: reference

@@ -1,5 +1,7 @@
 url: s3://acme-west/airports
 image: registry.example.com/hollowcast:1
+reader:
+  allowAnonymous: true
 trustConfigMap: hollowcast-trust
 env:
   - { name: AWS_REGION, value: us-west-2 }

@@ -1,6 +1,7 @@
 url: s3://acme-data/airports
 image: registry.example.com/hollowcast:1
 reader:
+  allowAnonymous: true
   config:
     http: { operations_listen: "0.0.0.0:9090" }
 monitoring:

@@ -4,6 +4,7 @@ env:
   - { name: AWS_REGION, value: eu-central-1 }
   - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 reader:
+  allowAnonymous: true
   canary: { replicas: 1 }
   image: registry.example.com/reader:1
   env:

@@ -2,6 +2,7 @@
 url: s3://acme-data/reference/*
 image: registry.example.com/hollowcast:1
 reader:
+  allowAnonymous: true
   packed: true
   state:
     emptyDir: { sizeLimit: 1.5Gi }

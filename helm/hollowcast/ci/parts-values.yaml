@@ -1,6 +1,7 @@
 url: s3://acme-data/shop
 image: registry.example.com/hollowcast:1
 reader:
+  allowAnonymous: true
   kind: StatefulSet
   replicas: 2
   config:

@@ -1,5 +1,7 @@
 url: s3://acme-data/shop
 image: registry.example.com/hollowcast:1
+reader:
+  allowAnonymous: true
 producer:
   enabled: true
   # Has the key PGPASSWORD.

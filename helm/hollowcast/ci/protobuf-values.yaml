@@ -1,5 +1,7 @@
 url: s3://acme-data/shop
 image: registry.example.com/hollowcast:1
+reader:
+  allowAnonymous: true
 producer:
   enabled: true
   # Create it with: kubectl create configmap shop-descriptors-v1 --from-file shop.binpb

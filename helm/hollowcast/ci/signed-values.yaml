@@ -1,5 +1,7 @@
 url: s3://acme-data/airports
 image: registry.example.com/hollowcast:1
+reader:
+  allowAnonymous: true
 trustConfigMap: hollowcast-trust
 producer:
   enabled: true

@@ -72,7 +72,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} cannot read {{ $labels.setting }} again'
-          description: The last good file stays in use, so a revoked token still works, or an old certificate expires.
+          description: New tokens and permissions do not apply, or an old certificate stays in use until it expires.
 
       # Has the store lost versions? A reader that notices it at its start has no sample of 0, and its last process may have had the same count.
       - alert: HollowcastDatasetReplaced

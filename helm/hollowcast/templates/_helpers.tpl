@@ -71,6 +71,7 @@
 {{- end -}}
 {{- if .Values.reader.enabled -}}
 {{- $problems = concat $problems (include "hollowcast.replicaProblems" . | splitList "\n" | compact) -}}
+{{- $problems = concat $problems (include "hollowcast.accessProblems" . | splitList "\n" | compact) -}}
 {{- end -}}
 {{- if .Values.kv.enabled -}}
 {{- $problems = concat $problems (include "hollowcast.kvProblems" . | splitList "\n" | compact) -}}

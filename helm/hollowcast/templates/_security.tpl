@@ -35,6 +35,7 @@ They are whole volumes, because Kubernetes does not update a subPath in a runnin
 {{- $reader := .Values.reader -}}
 {{- $http := dict "listen" "0.0.0.0:8080" -}}
 {{- if $reader.tokensSecret -}}{{- $_ := set $http "tokens_file" "/etc/hollowcast-tokens/tokens.toml" -}}{{- end -}}
+{{- if $reader.allowAnonymous -}}{{- $_ := set $http "allow_anonymous" true -}}{{- end -}}
 {{- if $reader.tlsSecret -}}
 {{- $_ := set $http "tls" (dict "certificate" "/etc/hollowcast-tls/tls.crt" "key" "/etc/hollowcast-tls/tls.key") -}}
 {{- end -}}
@@ -57,6 +58,29 @@ They are whole volumes, because Kubernetes does not update a subPath in a runnin
 {{- $_ := set $http "hosts" (concat $http.hosts $own (list .Values.ingress.host) | compact | uniq) -}}
 {{- end -}}
 {{- toYaml $http -}}
+{{- end -}}
+
+{{/*
+The values that would open the readers by accident, one in each line. The chart cannot look into `secrets`, but a reader
+that finds no token there refuses to start.
+*/}}
+{{- define "hollowcast.accessProblems" -}}
+{{- $http := include "hollowcast.readerHttp" . | fromYaml -}}
+{{- $has_token := or $http.tokens_file $http.token_file .Values.reader.secrets -}}
+{{- range concat (.Values.env | default list) (.Values.reader.env | default list) -}}
+{{- if regexMatch "^HOLLOWCAST_HTTP_TOKEN(S?_FILE)?$" .name -}}{{- $has_token = true -}}{{- end -}}
+{{- end -}}
+{{- $advice := "set reader.tokensSecret, or name a Secret with HOLLOWCAST_HTTP_TOKEN in reader.secrets" -}}
+{{- if and .Values.kv.enabled (or .Values.kv.access.peers .Values.kv.access.clients) }}
+{{- if or $http.allow_anonymous (not $has_token) }}
+kv.access limits who may read, so the readers need tokens too: {{ $advice }}, and do not set reader.allowAnonymous
+{{- end }}
+{{- else if not (or $has_token $http.allow_anonymous) }}
+everybody who reaches the readers could read all records: {{ $advice }}, or in a trusted network set reader.allowAnonymous=true
+{{- end }}
+{{- if and .Values.ingress.host (not (or .Values.ingress.tlsSecret .Values.ingress.allowPlaintext)) }}
+ingress.tlsSecret is missing, so records and tokens would travel unencrypted: set it, or if something else adds TLS, set ingress.allowPlaintext=true
+{{- end }}
 {{- end -}}
 
 {{/* The name of the readers' port in their Service: http or https. */}}

@@ -153,7 +153,7 @@ tests:
           - exp_labels: { severity: warning, instance: a, setting: http.tokens_file }
             exp_annotations:
               summary: a cannot read http.tokens_file again
-              description: The last good file stays in use, so a revoked token still works, or an old certificate expires.
+              description: New tokens and permissions do not apply, or an old certificate stays in use until it expires.
 
   - name: one dataset is replaced while its reader runs, another before its reader starts
     interval: 1m

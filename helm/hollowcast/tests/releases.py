@@ -61,7 +61,8 @@ class Names(unittest.TestCase):
                 self.assertRegex(value, LABEL)
 
     def test_any_release_name_works(self) -> None:
-        values = example("own-pods") | {"reader": example("parts")["reader"], "ingress": {"host": "*.example.com"}}
+        ingress_values = {"host": "*.example.com", "allowPlaintext": True}
+        values = example("own-pods") | {"reader": example("parts")["reader"], "ingress": ingress_values}
         for release in "123", "true", "v1.2", "1" * 53, "a" * 35, "a" * 49 + ".b", "a" * 48 + "--b":
             with self.subTest(release):
                 objects = render(release, values)
@@ -155,7 +156,7 @@ class Autoscaling(unittest.TestCase):
 
     def test_null_leaves_the_count_out_and_zero_does_not(self) -> None:
         for replicas, expected in (None, "absent"), (0, 0):
-            objects = render("shop", example("minimal") | {"reader": {"replicas": replicas}})
+            objects = render("shop", example("minimal") | {"reader": {"replicas": replicas, "allowAnonymous": True}})
             [readers] = named(objects, "Deployment").values()
             self.assertEqual(readers["spec"].get("replicas", "absent"), expected)
             self.assertFalse(named(objects, "HorizontalPodAutoscaler"))

@@ -324,6 +324,11 @@ class Access(unittest.TestCase):
         [path] = objects("guarded", "Ingress")["reader"]["spec"]["rules"][0]["http"]["paths"]
         self.assertEqual(path["backend"]["service"]["port"], {"name": port["name"]})
 
+    def test_readers_are_anonymous_only_by_choice(self):
+        self.assertIs(self.http("minimal")["allow_anonymous"], True)
+        for release in "guarded", "ingress", "kv", "load-balancer":
+            self.assertNotIn("allow_anonymous", self.http(release))
+
     def test_the_hosts_include_service_and_ingress(self):
         wanted = {"reference.internal", "data.example.com", "guarded-hollowcast-reader.default.svc"}
         self.assertLessEqual(wanted, set(self.http("guarded")["hosts"]))

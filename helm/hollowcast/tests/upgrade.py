@@ -27,6 +27,8 @@ RELEASES = {
     "nodes": "node-reader",
     "1.x": "postgres --set=reader.enabled=false",
 }
+# Both charts accept this choice of who may read.
+TOKEN = "--set=reader.secrets[0]=api-token"
 
 
 def run(command: str, given: str | None = None) -> str:
@@ -86,7 +88,7 @@ def objects() -> dict[str, Any]:
 def objects_stay(helm: str) -> None:
     for release, values in RELEASES.items():
         name, _, options = values.partition(" ")
-        run(f"{helm} install {release} ./old --values=old/ci/{name}-values.yaml {options}")
+        run(f"{helm} install {release} ./old --values=old/ci/{name}-values.yaml {TOKEN} {options}")
     before = objects()
     for release in RELEASES:
         run(f"{helm} upgrade {release} ./new {'--reuse-values' if release == 'shop' else ''}")
@@ -98,7 +100,7 @@ def objects_stay(helm: str) -> None:
 
 def readers_stay(helm: str) -> None:
     def upgrade(release: str, chart: str, setting: str) -> int:
-        run(f"{helm} upgrade --install {release} ./{chart} --values=old/ci/minimal-values.yaml --set={setting}")
+        run(f"{helm} upgrade --install {release} ./{chart} --values=old/ci/minimal-values.yaml {TOKEN} --set={setting}")
         return int(run(f"kubectl get deploy/{release}-hollowcast-reader --output=jsonpath={{.spec.replicas}}"))
 
     enabled = "reader.autoscaling.enabled=true"

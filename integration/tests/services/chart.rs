@@ -19,6 +19,7 @@ fn the_reader_of_the_chart_serves_the_records_of_its_producer() {
             "url": "s3://acme-data/airports",
             "image": "hollowcast",
             "bus": nats.url(),
+            "reader": { "allowAnonymous": true },
             "producer": { "enabled": true, "config": { "source": source } },
         }))?;
         let folder = tempfile::tempdir()?;

@@ -30,7 +30,7 @@ fn programs_in_python_and_go_and_a_generated_client_read_records() {
 
         let go =
             run("go", [PathBuf::from("run"), examples.join("main.go")], &[&place[..], &["EDDF"]].concat())?;
-        ensure!(go.contains("in Frankfurt am Main, DE, in version \"1\""), "{go}");
+        ensure!(go.contains("in Frankfurt am Main, DE, in version 1"), "{go}");
 
         let folder = tempfile::tempdir()?;
         let description = folder.path().join("openapi.json");

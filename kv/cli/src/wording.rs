@@ -4,6 +4,7 @@
 #![expect(clippy::match_same_arms, reason = "the wildcard must not stand for a known variant")]
 
 use hollowcast::advice::{Advice, command_line};
+use hollowcast::internal::advice::quoted;
 
 /// Words advice about the schema of a namespace, whose fields never change.
 pub(crate) fn namespaces(advice: &Advice) -> String {
@@ -12,7 +13,9 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         Advice::ShowSchema => "`hollowcast-kv namespace schema` prints it in full".into(),
         Advice::SigningKey => "set HOLLOWCAST_SIGNING_KEY".into(),
         Advice::TrustFile => "set HOLLOWCAST_TRUST".into(),
-        Advice::Widen { column, to } => format!("create another namespace with --column {column}={to}"),
+        Advice::Widen { column, to } => {
+            format!("create another namespace with --column {}={to}", quoted(column))
+        }
         // `namespace` has the same flags.
         Advice::AllowZeroFormulas
         | Advice::ColumnAsText(_)

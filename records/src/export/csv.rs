@@ -34,19 +34,9 @@ impl Exporter<'_> {
         self.write_csv(rows, options, write_cell, |_| write_cell, out)
     }
 
-    /// Runs [`Exporter::csv`], but puts an apostrophe before each text that a spreadsheet would run as a formula.
+    /// Runs [`Exporter::csv`], but puts an apostrophe before each text that a spreadsheet would run as a formula, or
+    /// turn into a number or a date.
     pub fn spreadsheet(
-        &self,
-        rows: &mut dyn Iterator<Item = Row<'_>>,
-        options: CsvOptions,
-        out: &mut dyn Write,
-    ) -> Result<(), ExportError> {
-        self.write_csv(rows, options, write_inert, |_| write_inert, out)
-    }
-
-    /// Runs [`Exporter::spreadsheet`], and also marks each text that a spreadsheet would turn into a number or a date.
-    #[doc(hidden)]
-    pub fn spreadsheet_keeping_text(
         &self,
         rows: &mut dyn Iterator<Item = Row<'_>>,
         options: CsvOptions,

@@ -4,6 +4,7 @@
 
 use std::net::IpAddr;
 
+use hollowcast::internal::advice::quoted;
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::schema::address;
 use hollowcast::internal::state::{EXCLUSIVE, fold_case};
@@ -71,8 +72,10 @@ impl Containing {
                         value_type: path.type_name(),
                         expected: format!(
                             "fields of the type ip, because strings are not in the order of addresses: run \
-                             `hollowcast publish DATASET FILE --column {first}=ip --column {last}=ip`, \
-                             or put the value in double quotes to compare strings"
+                             `hollowcast publish DATASET FILE --column {}=ip --column {}=ip`, \
+                             or put the value in double quotes to compare strings",
+                            quoted(first),
+                            quoted(last)
                         ),
                     })
                 }

@@ -7,6 +7,7 @@ use hollowcast::schema::{RecordType, Schema};
 use super::condition::{SIGNS, terms};
 use super::path::Path;
 use super::{Condition, Operator};
+use crate::internal::shell::quoted;
 
 /// Besides spaces, these can stand between two conditions.
 const SEPARATORS: [char; 7] = [',', ';', '&', '|', '+', '(', ')'];
@@ -111,7 +112,8 @@ impl Context<'_> {
             }
         };
         let prefix = prefix.unwrap_or_default();
-        let argument = |condition: &String| format!("'{prefix}{}'", condition.trim_start_matches(&prefix));
+        let argument =
+            |condition: &String| quoted(&format!("{prefix}{}", condition.trim_start_matches(&prefix)));
         match (conditions.as_deref(), self) {
             (None, _) => format!("{several}, each with one of = != < <= > >= ^= ~="),
             (Some([only]), _) => format!("write {prefix}{only}"),

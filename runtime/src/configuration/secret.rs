@@ -1,5 +1,6 @@
 //! Secrets, which configuration files do not contain.
 
+use std::env::VarError;
 use std::path::Path;
 use std::{env, fmt, fs};
 
@@ -17,6 +18,9 @@ impl Secret {
     pub fn load(variable: &str, file: Option<&Path>) -> Result<Option<Self>, ConfigurationError> {
         let (place, text) = match (env::var(variable), file) {
             (Ok(text), _) => (variable.to_owned(), text),
+            (Err(VarError::NotUnicode(_)), _) => {
+                return Err(ConfigurationError::new(variable, "the secret is not UTF-8"));
+            }
             (Err(_), None) => return Ok(None),
             (Err(_), Some(path)) => {
                 let place = path.display().to_string();

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
+use axum::http::{HeaderMap, StatusCode};
 use axum::routing::get;
 use hollowcast::internal::tasks;
 use prometheus::TEXT_FORMAT;
@@ -28,13 +28,22 @@ pub struct MonitoringConfiguration {
 
 /// Returns `/metrics`, `/healthz` and `/readyz`, which need no token.
 ///
-/// `/healthz` answers 503 while a background task keeps panicking. So does `/readyz`, and also with the reasons that `obstacles` returns.
-pub fn operations(metrics: Metrics, obstacles: impl Fn() -> Vec<String> + Send + Sync + 'static) -> Router {
+/// `/healthz` answers 503 while a background task keeps panicking. So does `/readyz`, and also with the reasons that `obstacles` returns
+/// for the headers of the request.
+pub fn operations(
+    metrics: Metrics,
+    obstacles: impl Fn(&HeaderMap) -> Vec<String> + Send + Sync + 'static,
+) -> Router {
     let obstacles = Arc::new(obstacles);
     Router::new()
         .route("/metrics", get(async move || ([(CONTENT_TYPE, TEXT_FORMAT)], metrics.text())))
         .route("/healthz", get(async || verdict("alive", &tasks::failures())))
-        .route("/readyz", get(async move || verdict("ready", &[tasks::failures(), obstacles()].concat())))
+        .route(
+            "/readyz",
+            get(async move |headers: HeaderMap| {
+                verdict("ready", &[tasks::failures(), obstacles(&headers)].concat())
+            }),
+        )
 }
 
 fn verdict(success: &str, failures: &[String]) -> (StatusCode, String) {
@@ -50,7 +59,7 @@ pub async fn monitor(
     metrics: &Metrics,
     obstacles: impl Fn() -> Vec<String> + Send + Sync + 'static,
 ) -> Result<AbortOnDropHandle<()>, ConfigurationError> {
-    let (server, router) = (Server::bind(address).await?, operations(metrics.clone(), obstacles));
+    let (server, router) = (Server::bind(address).await?, operations(metrics.clone(), move |_| obstacles()));
     // A panic closes the port, which fails the health check.
     let serving = tasks::catch("monitoring", server.serve(router, CancellationToken::new(), Duration::ZERO));
     Ok(AbortOnDropHandle::new(tokio::spawn(async { drop(serving.await) })))

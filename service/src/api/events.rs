@@ -61,7 +61,7 @@ pub(super) async fn events(
     let events = missed.chain(events).take_while(move |_| ready(is_allowed())).take_until(revoked);
     // The shutdown waits for all answers.
     let events = events.take_until(shutdown.cancelled_owned()).take_until(followed.retired());
-    let events = events.map(move |refreshed| Ok::<_, Infallible>(event(&followed, &refreshed)));
+    let events = events.map(|refreshed| Ok::<_, Infallible>(event(&refreshed)));
     // At a shutdown, it is too late to tell this client.
     Ok(([(CONNECTION, "close")], Sse::new(events).keep_alive(KeepAlive::default())))
 }
@@ -77,10 +77,11 @@ fn missed(followed: &Permitted, headers: &HeaderMap) -> Option<Refreshed> {
     let (last, current) = (headers.get("last-event-id")?.to_str().ok()?, followed.current().ok()?);
     let from = last.split('-').next()?.parse().ok()?;
     let (dataset, version) = (followed.name().to_owned(), current.version());
-    (last != current.revision()).then(|| Refreshed { dataset, from, version, at: SystemTime::now().into() })
+    let revision = current.revision().to_owned();
+    (last != revision).then(|| Refreshed { dataset, from, version, at: SystemTime::now().into(), revision })
 }
 
-fn event(followed: &Permitted, refreshed: &Refreshed) -> Event {
-    let event = Event::default().event("refreshed").id(followed.revision(refreshed.version));
+fn event(refreshed: &Refreshed) -> Event {
+    let event = Event::default().event("refreshed").id(&refreshed.revision);
     event.json_data(refreshed).expect("a refresh is valid JSON")
 }

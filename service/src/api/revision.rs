@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 
 use crate::read::View;
 
-/// The header with the number of the version. Unlike the `ETag`, it never has a suffix, and proxies leave it as it is.
+/// The header with the number of the version. Unlike the `ETag`, it has no hash, and proxies leave it as it is.
 pub(crate) const VERSION: HeaderName = HeaderName::from_static("hollowcast-version");
 
 /// The header `If-None-Match`: versions whose answer the client has already.

@@ -17,12 +17,12 @@ use axum::middleware::{Next, from_fn};
 use super::{ErrorAnswer, Guard, Shortcut};
 use crate::configuration::ConfigurationError;
 
-/// The names of `http.hosts`.
-#[derive(Clone)]
+/// The names of `http.hosts`. Addresses and `localhost` need not be listed, so the default admits only those.
+#[derive(Clone, Default)]
 pub(crate) struct Hosts(Arc<[String]>);
 
 impl Hosts {
-    /// Returns `None` if there are no names, so that all are answered.
+    /// Returns `None` if there are no names.
     pub(crate) fn new(names: &[String]) -> Result<Option<Self>, ConfigurationError> {
         let is_letter = |letter: char| letter.is_ascii_alphanumeric() || "-._".contains(letter);
         let is_name = |name: &str| is_address(name) || (!name.is_empty() && name.chars().all(is_letter));
@@ -38,8 +38,7 @@ impl Hosts {
 
     /// Answers requests for other names with status 421.
     pub(crate) fn protect(&self, router: Router, guard: &Guard) -> Router {
-        const ERROR: &str =
-            "this service does not answer to the name in the header Host: add the name to http.hosts";
+        const ERROR: &str = "this service does not answer to the name in the header Host: add the name to --hosts or http.hosts";
         let (hosts, refused) =
             (self.clone(), Arc::new(guard.counter("unknown", StatusCode::MISDIRECTED_REQUEST)));
         router.layer(from_fn(move |request: Request, next: Next| {

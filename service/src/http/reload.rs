@@ -18,17 +18,50 @@ const INTERVAL: Duration = Duration::from_millis(900);
 /// Changed files must stay the same for this time, because a file that is being written can be valid and incomplete.
 const SETTLING: Duration = Duration::from_millis(100);
 
-/// The last good value of a setting.
+/// The value of a setting that is in use.
 pub(crate) type Reloaded<T> = Arc<ArcSwap<T>>;
+
+/// What is in use while the files of a setting are invalid.
+pub(super) enum WhileInvalid<T> {
+    /// The last good value.
+    #[cfg_attr(not(feature = "https"), expect(dead_code, reason = "only certificates are kept"))]
+    Keep,
+    /// The part of the last good value that this function returns.
+    Revoke(Box<dyn Fn(&T) -> T + Send>),
+}
 
 /// Loads settings again when their files change.
 pub(crate) struct Reloader {
     failing: GaugeVec,
 }
 
+impl<T> WhileInvalid<T> {
+    /// Looks at the files of `source`, and returns the value to use.
+    fn reload(
+        &self,
+        source: &mut Reloadable<T>,
+        load: impl FnOnce() -> Result<T, ConfigurationError>,
+    ) -> Arc<T> {
+        match self {
+            Self::Keep => source.reload(SETTLING, load),
+            Self::Revoke(remainder) => {
+                source.reload_or_warn(
+                    "is invalid, so only the tokens that it still contains work",
+                    SETTLING,
+                    load,
+                );
+                if source.is_failing() {
+                    return Arc::new(remainder(&source.value()));
+                }
+            }
+        }
+        source.value()
+    }
+}
+
 impl Reloader {
     pub(crate) fn new(metrics: &Metrics) -> Self {
-        let help = "1 while the changed file of `http.token_file`, `http.tokens_file` or `http.tls` cannot be used. The last valid file stays in use, so a removed token still works.";
+        let help = "1 while the changed file of `http.token_file`, `http.tokens_file` or `http.tls` cannot be used. The last valid certificate stays in use, and so do the tokens that their file still contains.";
         Self { failing: metrics.gauge("hollowcast_http_reload_failing", &["setting"], help) }
     }
 
@@ -37,6 +70,7 @@ impl Reloader {
         &self,
         setting: &'static str,
         files: Vec<PathBuf>,
+        while_invalid: WhileInvalid<T>,
         load: impl Fn() -> Result<T, ConfigurationError> + Send + 'static,
     ) -> Result<Reloaded<T>, ConfigurationError> {
         let has_files = !files.is_empty();
@@ -48,8 +82,7 @@ impl Reloader {
                 loop {
                     sleep(INTERVAL);
                     let Some(shared) = shared.upgrade() else { return };
-                    source.reload(SETTLING, &load);
-                    shared.store(source.value());
+                    shared.store(while_invalid.reload(&mut source, &load));
                     failing.set(f64::from(u8::from(source.is_failing())));
                 }
             };

@@ -12,7 +12,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use webpki::{EndEntityCert, KeyUsage};
 
-use super::Reloader;
+use super::reload::{Reloader, WhileInvalid};
 use crate::configuration::ConfigurationError;
 
 /// Returns a handshake that uses the last good pair of certificate and key, because a renewal replaces the files one by one.
@@ -22,7 +22,8 @@ pub(crate) fn handshake(
     reloader: &Reloader,
 ) -> Result<Handshake, ConfigurationError> {
     let files = vec![certificate.clone(), key.clone()];
-    let settings = reloader.follow("http.tls", files, move || load(&certificate, &key))?;
+    let settings =
+        reloader.follow("http.tls", files, WhileInvalid::Keep, move || load(&certificate, &key))?;
     Ok(Box::new(move |socket| {
         let accepted = TlsAcceptor::from(settings.load_full()).accept(socket);
         Box::pin(async { accepted.await.map(|stream| Box::new(stream) as Box<dyn Transport>) })

@@ -9,7 +9,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use subtle::ConstantTimeEq;
 
-use super::reload::{Reloaded, Reloader};
+use super::reload::{Reloaded, Reloader, WhileInvalid};
 use super::{Grant, HttpConfiguration, TokensFile};
 use crate::configuration::{ConfigurationError, Secret, TOKEN_VARIABLE};
 
@@ -30,11 +30,15 @@ impl Token {
         // The variable prevails over the file.
         let file = configuration.token_file.clone().filter(|_| env::var(TOKEN_VARIABLE).is_err());
         let configuration = configuration.clone();
-        let single =
-            reloader.follow("http.token_file", Vec::from_iter(file), move || configuration.token())?;
+        // This file is invalid only if it is empty or cannot be read.
+        let revoke = WhileInvalid::Revoke(Box::new(|_| None));
+        let single = reloader
+            .follow("http.token_file", Vec::from_iter(file), revoke, move || configuration.token())?;
         let has_single = single.load().is_some();
         let named = tokens_file.map(|file| {
-            reloader.follow("http.tokens_file", vec![file.clone()], move || TokensFile::load(&file))
+            let path = file.clone();
+            let revoke = WhileInvalid::Revoke(Box::new(move |last: &TokensFile| last.still_in(&path)));
+            reloader.follow("http.tokens_file", vec![file.clone()], revoke, move || TokensFile::load(&file))
         });
         Ok(Self { single: has_single.then_some(single), named: named.transpose()? })
     }

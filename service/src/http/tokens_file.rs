@@ -54,6 +54,16 @@ impl TokensFile {
         Ok(Self(tokens))
     }
 
+    /// Returns the tokens whose digests the invalid file at `path` has outside of comments. They keep their rights.
+    pub(super) fn still_in(&self, path: &Path) -> Self {
+        let bytes = fs::read(path).unwrap_or_default();
+        let text = String::from_utf8_lossy(&bytes);
+        let lines = text.lines().filter_map(|line| line.split('#').next());
+        let words = lines.flat_map(|line| line.split(|letter: char| !letter.is_ascii_alphanumeric()));
+        let known = |digest| Some((digest, Arc::clone(self.0.get(&digest)?)));
+        Self(words.filter_map(from_hex).filter_map(known).collect())
+    }
+
     pub(crate) fn count(&self) -> usize {
         self.0.len()
     }

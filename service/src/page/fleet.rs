@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hollowcast_records::internal::shell::quoted;
 use maud::{Markup, html};
 
 use super::address::Address;
@@ -62,7 +63,7 @@ fn table(subject: &Subject, fleet: &Readers) -> Markup {
             }
         }
         @if fleet.total > fleet.consumers.len() {
-            p.soft { "These are the first " (fleet.consumers.len()) ". To see all: " code { "hollowcast fleet " (subject.dataset.url) } }
+            p.soft { "These are the first " (fleet.consumers.len()) ". To see all: " code { "hollowcast fleet " (quoted(&subject.dataset.url)) } }
         }
         @if fleet.is_by_own_clock { small { "Ages are based on this instance's clock, because it lacks permission to write reports." } }
     }
@@ -95,7 +96,7 @@ fn nobody(subject: &Subject) -> Markup {
     html! {
         div.blank {
             p.soft { "A consumer appears here if it has a name and permission to write to " code { "fleet/" } " in the dataset. To start a named consumer:" }
-            pre tabindex="0" { "hollowcast watch " (subject.dataset.url) " --name probe" }
+            pre tabindex="0" { "hollowcast watch " (quoted(&subject.dataset.url)) " --name probe" }
         }
     }
 }

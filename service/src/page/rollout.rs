@@ -1,5 +1,6 @@
 //! Sentences about a rollout.
 
+use hollowcast_records::internal::shell::quoted;
 use maud::{Markup, html};
 
 use crate::read::answers::{DatasetStatus, Rollout, RolloutState};
@@ -28,7 +29,7 @@ pub(super) fn colour(rollout: &Rollout) -> &'static str {
 /// Shows the rollout while it is under way, or holds the readers after it was taken back.
 pub(super) fn notice(dataset: &DatasetStatus) -> Markup {
     let Some(rollout) = &dataset.rollout else { return html! {} };
-    let command = |verb| html! { code { "hollowcast rollout " (verb) " " (dataset.url) } };
+    let command = |verb| html! { code { "hollowcast rollout " (verb) " " (quoted(&dataset.url)) } };
     let advice = match rollout.state {
         RolloutState::Running => html! { "To see what it is waiting for: " (command("status")) },
         RolloutState::Halted => {

@@ -255,6 +255,9 @@ pub(crate) struct Refreshed {
     pub version: u64,
     /// The time of the event.
     pub at: Time,
+    /// The id of the event.
+    #[serde(skip)]
+    pub revision: String,
 }
 
 /// A part of the records of a type.

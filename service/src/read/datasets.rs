@@ -27,7 +27,6 @@ use tokio::task::JoinSet;
 use super::answers::{Event, EventKind};
 use super::first_readings::FirstReadings;
 use super::older::OlderVersions;
-use super::revisions::Revisions;
 use super::{Followed, ReadError, RefreshTable};
 use searches::Searches;
 use wildcard::Wildcard;
@@ -126,9 +125,6 @@ pub struct Options {
 #[derive(Clone)]
 pub struct Datasets(Arc<Shared>);
 
-/// When a dataset was retired, and the versions that it had. Clients may still cache those when another dataset takes its name.
-type Retired = (SystemTime, Arc<Mutex<Revisions>>);
-
 struct Shared {
     options: Options,
     /// The filters of the datasets that have partial types.
@@ -138,7 +134,8 @@ struct Shared {
     refresh: RefreshTable,
     memory: SegmentStore,
     followed: ArcSwap<BTreeMap<String, Arc<Followed>>>,
-    retired: Mutex<BTreeMap<String, Retired>>,
+    /// When each dataset was retired.
+    retired: Mutex<BTreeMap<String, SystemTime>>,
     older: Arc<OlderVersions>,
     first_readings: Arc<FirstReadings>,
     /// The number of [`Source::All`] whose datasets neither the store nor the state directory has named yet.
@@ -251,7 +248,7 @@ impl Datasets {
 
     /// Returns the names of the retired datasets, each with the time of its retirement.
     pub(crate) fn retired(&self) -> Vec<(String, SystemTime)> {
-        self.0.retired().iter().map(|(name, (at, _))| (name.clone(), *at)).collect()
+        self.0.retired().iter().map(|(name, at)| (name.clone(), *at)).collect()
     }
 
     /// Returns the names of all datasets, sorted.
@@ -343,13 +340,11 @@ impl Shared {
             return Err(Error::new(ErrorKind::Invalid, message));
         }
         let filter = self.filters.get(name).cloned().unwrap_or_default();
-        let mut new =
-            Followed::new(dataset.clone(), filter, &self.options, &self.older, &self.first_readings)?;
+        let new = Followed::new(dataset.clone(), filter, &self.options, &self.older, &self.first_readings)?;
         let directory = self.memory.state_directory();
-        if let Some((_, revisions)) = self.retired().remove(name) {
-            new.revisions = revisions;
-            new.wait_for_store();
-        } else if !self.is_named(dataset) && directory.is_some_and(|directory| directory.is_retired(dataset))
+        let was_retired = self.retired().remove(name).is_some();
+        if was_retired
+            || !self.is_named(dataset) && directory.is_some_and(|directory| directory.is_retired(dataset))
         {
             new.wait_for_store();
         }
@@ -369,7 +364,7 @@ impl Shared {
         Ok(())
     }
 
-    fn retired(&self) -> MutexGuard<'_, BTreeMap<String, Retired>> {
+    fn retired(&self) -> MutexGuard<'_, BTreeMap<String, SystemTime>> {
         self.retired.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

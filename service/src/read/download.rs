@@ -32,7 +32,7 @@ pub(super) fn csv(version: &Prepared, type_name: &str, asked: RecordQuery) -> Re
     let print = |rows: &[Row<'_>]| {
         let (options, mut text) =
             (CsvOptions { delimiter: Delimiter::COMMA, byte_order_mark: true }, Vec::new());
-        let printed = exporter.spreadsheet_keeping_text(&mut rows.iter().copied(), options, &mut text);
+        let printed = exporter.spreadsheet(&mut rows.iter().copied(), options, &mut text);
         printed.map(|()| text).map_err(|error| ReadError::Invalid(error.to_string()))
     };
     let mut file = print(&[])?;

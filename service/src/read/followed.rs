@@ -33,7 +33,6 @@ use super::older::OlderVersions;
 use super::part::{HeldPart, refuse_partial};
 use super::past::Past;
 use super::prepared::Prepared;
-use super::revisions::Revisions;
 use super::view::blocking;
 use super::{Options, ReadError, View, difference, history};
 
@@ -54,7 +53,6 @@ pub struct Followed {
     replaced: Mutex<Vec<Weak<State>>>,
     older: Arc<OlderVersions>,
     lineage: Mutex<Lineage>,
-    pub(super) revisions: Arc<Mutex<Revisions>>,
     is_missing: AtomicBool,
     /// The dataset was retired and no refresh has succeeded since, so the state directory has its deleted records.
     waits_for_store: AtomicBool,
@@ -94,7 +92,6 @@ impl Followed {
             replaced: Mutex::default(),
             older: Arc::clone(older),
             lineage: Mutex::default(),
-            revisions: Arc::default(),
             is_missing: AtomicBool::new(false),
             waits_for_store: AtomicBool::new(false),
             has_refreshed: AtomicBool::new(false),
@@ -296,11 +293,6 @@ impl Followed {
     ) -> Result<RecordHistory, ReadError> {
         refuse_partial(type_name, self.loader.filter().part_of(type_name), "a history")?;
         history::of(self, type_name, key, deadline).await
-    }
-
-    /// Returns the number `version`, with a suffix if the service has seen it with other content than the last one.
-    pub(crate) fn revision(&self, version: u64) -> String {
-        self.revisions.lock().unwrap_or_else(PoisonError::into_inner).of(version)
     }
 
     /// Reports each refresh that changes the version or its content, from now on.

@@ -21,7 +21,6 @@ mod pace;
 mod part;
 mod past;
 mod prepared;
-mod revisions;
 mod schema;
 mod search;
 mod sorted;

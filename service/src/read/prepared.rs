@@ -1,6 +1,6 @@
 //! A version in memory, prepared for reading by names and texts.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use axum::http::HeaderValue;
 use hollowcast::State;
@@ -11,7 +11,6 @@ use hollowcast::tools::json::JsonPrinter;
 use hollowcast_records::ingest::{InputError, KeyParser};
 
 use super::ReadError;
-use super::revisions::Revisions;
 use super::schema::Sizes;
 use super::sorted::SortedKeys;
 
@@ -19,7 +18,7 @@ use super::sorted::SortedKeys;
 pub(super) struct Prepared {
     pub(super) state: Arc<State>,
     pub(super) content: ContentHash,
-    /// The number, with a suffix if the service has seen it with other content.
+    /// The number and a hash of the content, because a restore from a backup reuses numbers (keeps semantics 35).
     pub(super) revision: String,
     /// The number, and the revision as an `ETag`. Each answer has them, so they are spelled once.
     pub(super) number_header: HeaderValue,
@@ -47,10 +46,9 @@ pub(super) struct TypePlan {
 
 impl Prepared {
     /// Prepares a version. The plans of `other`, another version of the dataset, are used again if the schema is the same.
-    pub(super) fn new(state: Arc<State>, other: Option<&Self>, revisions: &Mutex<Revisions>) -> Self {
+    pub(super) fn new(state: Arc<State>, other: Option<&Self>) -> Self {
         let content = state.content_hash();
-        let revision =
-            revisions.lock().unwrap_or_else(PoisonError::into_inner).note(state.version().0, content);
+        let revision = format!("{}-{:.16}", state.version().0, content.to_string());
         let schema = state.schema();
         let known = other.map(|other| &other.plans).filter(|plans| plans.schema == *schema);
         let plans = known.map_or_else(|| Arc::new(Plans::new(schema)), Arc::clone);

@@ -78,7 +78,7 @@ impl View {
         self.version.version()
     }
 
-    /// Returns the number of the version, with a suffix if the service has seen that number with other content.
+    /// Returns the number of the version with a hash of its content. All instances agree on it.
     pub(crate) fn revision(&self) -> &str {
         &self.version.revision
     }

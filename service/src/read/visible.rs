@@ -188,8 +188,4 @@ impl Permitted {
     pub(crate) fn retired(&self) -> impl Future<Output = ()> + use<> {
         self.followed.retirement.clone().cancelled_owned()
     }
-
-    pub(crate) fn revision(&self, version: u64) -> String {
-        self.followed.revision(version)
-    }
 }

@@ -8,6 +8,7 @@ mod headers;
 mod incomplete;
 mod metrics;
 mod prometheus;
+mod promql;
 mod webhook;
 
 pub use configuration::{ControllerConfiguration, ListenConfiguration, RolloutConfiguration};

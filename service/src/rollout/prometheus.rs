@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::endpoint::Endpoint;
 use super::headers::Headers;
-use super::incomplete;
+use super::{incomplete, promql};
 use crate::configuration::ConfigurationError;
 
 /// An element of `rollout.prometheus`.
@@ -52,13 +52,15 @@ impl PrometheusCheck {
     }
 
     fn query_for(&self, trial: &Trial<'_>) -> String {
-        self.query
-            .replace("$dataset", trial.dataset.name())
+        let query = self
+            .query
             .replace("$version", &trial.rollout.version.version.to_string())
             .replace("$before", &trial.rollout.before.version.to_string())
             .replace("$ring", ring_label(&trial.rollout.stage().ring))
             // Prometheus refuses an empty range.
-            .replace("$waited", &format!("{}s", trial.waited.as_secs().max(1)))
+            .replace("$waited", &format!("{}s", trial.waited.as_secs().max(1)));
+        // It comes last, because a name can look like a placeholder.
+        promql::with_dataset(&query, trial.dataset.name())
     }
 
     async fn ask(&self, query: &str) -> Result<Verdict> {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use hollowcast_runtime::http::Handshake;
 use serde::Deserialize;
 
-use crate::configuration::{ConfigurationError, optional};
+use crate::configuration::{ConfigurationError, TOKEN_VARIABLE, optional};
 use crate::http::{Hosts, Reloader, TokensFile};
 use crate::metrics::Metrics;
 
@@ -17,7 +17,9 @@ pub struct AccessConfiguration {
     /// The file with named tokens and their rights.
     #[serde(deserialize_with = "optional")]
     pub tokens_file: Option<PathBuf>,
-    /// The names that the service answers to; empty for all.
+    /// Whether the service may listen beyond loopback without a token.
+    pub allow_anonymous: bool,
+    /// The names that the service answers to.
     pub hosts: Vec<String>,
     /// The file of the access log; `-` for standard output.
     #[serde(deserialize_with = "optional")]
@@ -42,6 +44,22 @@ pub struct TlsConfiguration {
 }
 
 impl AccessConfiguration {
+    /// Refuses to offer the data beyond this machine unless somebody has chosen who may read it.
+    pub(super) fn require_choice(
+        &self,
+        address: SocketAddr,
+        has_token: bool,
+    ) -> Result<(), ConfigurationError> {
+        if has_token || self.allow_anonymous || is_loopback(address) {
+            return Ok(());
+        }
+        let reason = format!(
+            "everybody who reaches {address} could read all records; require a token with {TOKEN_VARIABLE} or \
+             --tokens-file (see docs/http.md), or in a trusted network pass --allow-anonymous or set http.allow_anonymous = true"
+        );
+        Err(ConfigurationError::new("http.listen", reason))
+    }
+
     /// Checks the settings and reads their files. Returns the number of named tokens, if there is a file for them.
     ///
     /// # Errors
@@ -51,6 +69,11 @@ impl AccessConfiguration {
         self.tls.handshake(&Reloader::new(&Metrics::default()))?;
         Ok(self.tokens_file.as_deref().map(TokensFile::load).transpose()?.map(|file| file.count()))
     }
+}
+
+/// Tells whether only this machine can reach `address`.
+pub(super) fn is_loopback(address: SocketAddr) -> bool {
+    address.ip().to_canonical().is_loopback()
 }
 
 impl TlsConfiguration {

@@ -7,6 +7,7 @@ use humantime_serde::Serde;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
+use super::access::is_loopback;
 use super::access_log::AccessLog;
 use super::ready::Readiness;
 use super::{ServeSettings, monitoring};
@@ -30,16 +31,19 @@ pub(super) async fn answer(
     let access = &settings.http.access;
     let (reloader, dropped) = (Reloader::new(metrics), AccessLog::dropped(metrics));
     let token = Token::open(&settings.http.server, access.tokens_file.clone(), &reloader)?;
+    access.require_choice(server.address(), token.is_needed())?;
     let guard = Guard::new(&settings.http.server, metrics, token.clone());
     let mut shortcut = api::shortcut(datasets.clone(), &guard);
     let (mut router, mut monitored) = routers(datasets, settings, metrics, &guard, shutdown);
-    if let Some(hosts) = Hosts::new(&access.hosts)? {
-        shortcut = hosts.protect_shortcut(shortcut);
-        (router, monitored) = (hosts.protect(router, &guard), hosts.protect(monitored, &guard));
-    } else if !token.is_needed() {
-        tracing::warn!(
-            "without a token or http.hosts, a web site can read this service through a browser that reaches it"
-        );
+    let listed = Hosts::new(&access.hosts)?;
+    // Probes and Prometheus use names that nobody has listed.
+    if let Some(hosts) = &listed {
+        monitored = hosts.protect(monitored, &guard);
+    }
+    // A token keeps other web sites out, and a service that is open to a network has names that it cannot know.
+    let is_local = !token.is_needed() && is_loopback(server.address());
+    if let Some(hosts) = listed.or_else(|| is_local.then(Hosts::default)) {
+        (shortcut, router) = (hosts.protect_shortcut(shortcut), hosts.protect(router, &guard));
     }
     let mut log_ended = None;
     if let Some(path) = &access.access_log {
@@ -85,7 +89,12 @@ fn routers(
         let guarded = guard.protect(data.merge(monitoring::metrics(metrics.clone(), datasets.clone())));
         return (guarded.merge(monitoring::health(readiness)), Router::new());
     }
-    let operations = operations(metrics.clone(), move || readiness.obstacles());
+    let (token, has_own_port) = (guard.token(), access.operations_listen.is_some());
+    let operations = operations(metrics.clone(), move |headers| {
+        // The port for monitoring can be open to more clients than the records are.
+        let grant = token.grant(headers).filter(|_| token.is_needed() || !has_own_port);
+        readiness.obstacles(grant.as_ref())
+    });
     match access.operations_listen {
         Some(_) => (guard.protect(data), operations),
         None => (guard.protect(data).merge(operations), Router::new()),

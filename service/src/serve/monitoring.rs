@@ -1,6 +1,7 @@
 //! Monitoring on the port of a service with named tokens, where it must not name the datasets of others.
 
 use axum::Router;
+use axum::http::HeaderMap;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::{get, get_service};
 use prometheus::TEXT_FORMAT;
@@ -13,7 +14,8 @@ use crate::read::{Datasets, Guarded, Visible};
 /// Returns `/healthz` and `/readyz`, which need no token and therefore give no reasons.
 pub(super) fn health(readiness: Readiness) -> Router {
     const HINT: &str = "not ready: /api has the problems of your datasets";
-    let obstacles = move || readiness.obstacles().iter().take(1).map(|_| HINT.to_owned()).collect();
+    let obstacles =
+        move |_: &HeaderMap| readiness.obstacles(None).iter().take(1).map(|_| HINT.to_owned()).collect();
     let answer = get_service(operations(Metrics::default(), obstacles));
     Router::new().route("/healthz", answer.clone()).route("/readyz", answer)
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
+use crate::http::{Grant, Right};
 use crate::read::answers::DatasetStatus;
 use crate::read::{Datasets, Followed};
 
@@ -32,7 +33,9 @@ impl Readiness {
     }
 
     /// Returns the reasons why the service should get no requests.
-    pub(super) fn obstacles(&self) -> Vec<String> {
+    ///
+    /// An error can quote the keys of records, so it is left out unless `grant` has all rights to its dataset.
+    pub(super) fn obstacles(&self, grant: Option<&Grant>) -> Vec<String> {
         if self.shutdown.is_cancelled() {
             return vec!["the service is shutting down".to_owned()];
         }
@@ -45,7 +48,7 @@ impl Readiness {
         }
         let statuses: Vec<_> = datasets.iter().map(|dataset| dataset.status()).collect();
         if !self.has_started.load(Ordering::Relaxed) {
-            let awaited: Vec<_> = statuses.iter().filter_map(|status| self.awaited(status)).collect();
+            let awaited: Vec<_> = statuses.iter().filter_map(|status| self.awaited(status, grant)).collect();
             if !awaited.is_empty() {
                 return awaited;
             }
@@ -75,13 +78,16 @@ impl Readiness {
     }
 
     /// Says why the start waits for a dataset. It waits for an empty or damaged one only if the configuration asks for that.
-    fn awaited(&self, status: &DatasetStatus) -> Option<String> {
+    fn awaited(&self, status: &DatasetStatus, grant: Option<&Grant>) -> Option<String> {
         let is_named = self.datasets.sources().contains(&status.url);
         let reason = match &status.problem {
             _ if status.current.is_some() => return None,
             Some(problem) if problem.is_empty && !is_named => return None,
             Some(problem) if problem.is_damaged && !is_named && !self.all_datasets => return None,
-            Some(problem) => &problem.message,
+            Some(problem) if grant.and_then(|grant| grant.right_to(&status.name)) == Some(Right::History) => {
+                &problem.message
+            }
+            Some(_) => "the log of the service has the reason",
             None => "the first version is being loaded",
         };
         Some(format!("{} has no version: {reason}", status.name))
@@ -122,7 +128,8 @@ mod tests {
             RefreshTable { retire_after: Some(Duration::from_millis(100)), ..RefreshTable::default() };
         let datasets = Datasets::start_filtered(options, [].into(), Vec::new(), refresh)?;
         let readiness = Readiness::new(datasets, Some(Duration::ZERO), false, CancellationToken::new());
-        let blames = |name: &str| readiness.obstacles().concat().contains(&format!("{name} was confirmed"));
+        let blames =
+            |name: &str| readiness.obstacles(None).concat().contains(&format!("{name} was confirmed"));
         until(|| blames("flats") && blames("movies")).await;
         std::fs::remove_dir_all(other)?;
         until(|| !blames("flats") && blames("movies")).await;
@@ -145,7 +152,7 @@ mod tests {
             let settled = || datasets.get("movies")?.state().and(datasets.get("flats")?.status().problem);
             until(|| settled().is_some()).await;
             assert_eq!(
-                Readiness::new(datasets, None, false, CancellationToken::new()).obstacles().len(),
+                Readiness::new(datasets, None, false, CancellationToken::new()).obstacles(None).len(),
                 obstacles
             );
         }

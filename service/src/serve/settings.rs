@@ -1,6 +1,7 @@
 //! The settings of the read service.
 
 use std::collections::BTreeMap;
+use std::env;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
 use super::{AccessConfiguration, IndexesConfiguration, PartConfiguration};
-use crate::configuration::{Configuration, ConfigurationError, LogConfiguration, optional};
+use crate::configuration::{Configuration, ConfigurationError, LogConfiguration, TOKEN_VARIABLE, optional};
 use crate::http::HttpConfiguration;
 use crate::read::{RefreshTable, Source};
 
@@ -70,6 +71,17 @@ pub struct HttpTable {
     /// Named tokens, TLS, hosts, the access log and the port for monitoring.
     #[serde(flatten)]
     pub access: AccessConfiguration,
+}
+
+impl HttpTable {
+    /// Checks that the address is loopback, that requests need a token, or that anonymous ones are allowed.
+    ///
+    /// # Errors
+    /// The data would be open by accident. No file is read, because a pipe can be read only once.
+    pub fn check_exposure(&self) -> Result<(), ConfigurationError> {
+        let has_file = self.server.token_file.is_some() || self.access.tokens_file.is_some();
+        self.access.require_choice(self.server.listen, has_file || env::var_os(TOKEN_VARIABLE).is_some())
+    }
 }
 
 /// The table `[ready]`.

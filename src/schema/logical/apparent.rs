@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use chrono::{Datelike, NaiveDate, NaiveTime};
 
 use super::time::{Moment, parse_time};
+use crate::advice::command_line::quoted;
 
 /// Common spellings of dates, besides that of ISO 8601.
 const DATES: [&str; 17] = [
@@ -110,11 +111,7 @@ impl ApparentType {
 
 /// Returns `--column` as a shell takes it.
 fn option(column: &str, type_name: &str) -> String {
-    let value = format!("{column}={type_name}");
-    match value.chars().all(|letter| letter.is_alphanumeric() || "=._-".contains(letter)) {
-        true => format!("--column {value}"),
-        false => format!("--column '{}'", value.replace('\'', r"'\''")),
-    }
+    format!("--column {}", quoted(&format!("{column}={type_name}")))
 }
 
 /// Returns the types that a text fits, the narrowest first.

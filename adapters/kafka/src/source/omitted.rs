@@ -7,6 +7,7 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, bail};
 use hollowcast::advice::escaped;
+use hollowcast::internal::advice::quoted;
 use hollowcast::internal::loader::Chain;
 use hollowcast::internal::producer::Remembered;
 use hollowcast::internal::unfilled::FieldsByType;
@@ -38,7 +39,8 @@ impl Omitted {
             let column = escaped(column);
             let reason = format!(
                 "kafka.raw_field: {dataset} omits the column {column} of {type_name}, and the raw bytes could contain it: \
-                 remove kafka.raw_field, or end the omission by publishing a file with --include {column}"
+                 remove kafka.raw_field, or end the omission by publishing a file with --include {}",
+                quoted(&column)
             );
             bail!(Error::new(ErrorKind::Conflict, reason));
         }

@@ -17,6 +17,7 @@ use hollowcast::Schema;
 use hollowcast::producer::CycleOptions;
 use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
 use hollowcast_records::internal::FileSearch;
+use hollowcast_records::internal::shell::quoted;
 use hollowcast_records::publication::{
     ColumnType, Content, Draft, Input, InputOptions, Reference, Typed, TypedKey, TypedPath,
 };
@@ -305,7 +306,8 @@ impl Publish {
 
     fn refuse_file_as_dataset(&self) -> Result<()> {
         let Some(file) = self.dataset.as_file().map(Path::display) else { return Ok(()) };
-        let advice = format!("the dataset comes first, as in `hollowcast publish URL {file}`");
+        let advice =
+            format!("the dataset comes first, as in `hollowcast publish URL {}`", quoted(&file.to_string()));
         Err(Usage(format!("{file} is a file, not a dataset: {advice}")).into())
     }
 

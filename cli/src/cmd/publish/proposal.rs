@@ -2,13 +2,14 @@
 
 use std::env;
 
+use hollowcast::advice::command_line;
 use hollowcast::advice::{Message, escaped};
 use hollowcast::internal::log::last_entries;
 use hollowcast::internal::prelude::*;
 use hollowcast::{Error, ErrorKind, Version};
 use hollowcast_records::internal::FileSearch;
 use hollowcast_records::internal::proposal::{Attempt, FlagAndValue, Proposal};
-use hollowcast_records::internal::shell::{for_shell, quoted};
+use hollowcast_records::internal::shell::quoted;
 
 use super::Publish;
 use crate::arguments::Common;
@@ -85,7 +86,7 @@ impl Publish {
         );
         let found = Proposal::find(given, &|| search.list()?.open(self.format))?;
         let note = found.note.filter(|note| note.to_string() != refusal.to_string());
-        let mut note = note.map(|note| format!("\nnote: {}", note.worded(for_shell))).unwrap_or_default();
+        let mut note = note.map(|note| format!("\nnote: {}", note.worded(command_line))).unwrap_or_default();
         if found.options.is_empty() {
             return Some(note);
         }

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use hollowcast::advice::command_line;
 use hollowcast::advice::escaped;
 use hollowcast::internal::log::LogEntry;
 use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOutcome, DryRun, ProducerError};
 use hollowcast::tools::Difference;
-use hollowcast_records::internal::shell::for_shell;
 use serde_json::json;
 
 use crate::cmd::diff::summary_json;
@@ -108,7 +108,7 @@ pub(super) fn report_refusal(error: &hollowcast::Error) -> Result<()> {
 pub(super) fn report_lost_fields(error: &anyhow::Error) -> Result<()> {
     let refusal = error.downcast_ref::<hollowcast::Error>().filter(|error| error.lost_fields().is_some());
     let Some(refusal) = refusal else { return Ok(()) };
-    let text = refusal.message().worded(for_shell).redacted(redacted);
+    let text = refusal.message().worded(command_line).redacted(redacted);
     let finding = json!({"check": "lost fields", "message": text});
     print_json(&json!({"outcome": "refused", "code": LOST_FIELDS, "findings": [finding]}))
 }

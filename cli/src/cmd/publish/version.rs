@@ -10,7 +10,6 @@ use hollowcast::internal::prelude::*;
 use hollowcast::internal::retention::Backlog;
 use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, DryRun, Producer, ProducerBuilder};
 use hollowcast::{Dataset, Schema};
-use hollowcast_records::internal::shell::for_shell;
 use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt, Rules};
 use hollowcast_runtime::status::backlog_text;
 use tokio::time::timeout;
@@ -111,7 +110,6 @@ impl VersionArgs {
             .skip_rules(self.skip_rules.then(|| self.message.clone()))
             .takeover(self.takeover.policy())
             .progress(bars())
-            .wording(for_shell)
             .notices(|text| message(text))
             .notes(|note| print_message(&pasteable(note)))
             .fed_advice(FED_ADVICE)

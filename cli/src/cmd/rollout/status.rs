@@ -10,6 +10,7 @@ use hollowcast::internal::fleet::missing_parts;
 use hollowcast::internal::log::LogEntry;
 use hollowcast::internal::prelude::*;
 use hollowcast::rollout::{Assessment, Status, Verdict, ring_label};
+use hollowcast_records::internal::shell::quoted;
 use hollowcast_runtime::status::CONTROLLER_NOTICE;
 use serde_json::{Value, json};
 
@@ -48,7 +49,8 @@ impl ShowStatus {
             Some(assessment) => lines.extend(assessment_lines(assessment)),
             None if entry.active_rollout().is_some() => {
                 let age = entry.at.elapsed().unwrap_or_default();
-                lines.push(format!("{} `hollowcast rollout run {}`", unjudged_text(age), self.dataset));
+                let url = quoted(&self.dataset.to_string());
+                lines.push(format!("{} `hollowcast rollout run {url}`", unjudged_text(age)));
             }
             None => {}
         }

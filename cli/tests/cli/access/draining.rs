@@ -29,7 +29,8 @@ impl Client {
 
     /// Returns the head of the answer in lower case, which must have the status 200.
     fn get(&mut self, path: &str, version: &str) -> String {
-        let request = format!("GET {path} HTTP/{version}\r\nhost: here\r\nconnection: keep-alive\r\n\r\n");
+        let request =
+            format!("GET {path} HTTP/{version}\r\nhost: localhost\r\nconnection: keep-alive\r\n\r\n");
         self.0.get_mut().write_all(request.as_bytes()).unwrap();
         let lines = self.0.by_ref().lines().map(|line| line.unwrap().to_lowercase() + "\n");
         let head: String = lines.take_while(|line| line != "\n").collect();
@@ -90,7 +91,7 @@ mod busy {
         let (service, port) = start(&sandbox);
         let mut slow = Client::of(&port);
         slow.get(LOOKUP, "1.1");
-        let head = "POST /api/prices/Item HTTP/1.1\r\nhost: here\r\ncontent-type: application/json\r\ncontent-length: 9\r\n\r\n";
+        let head = "POST /api/prices/Item HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 9\r\n\r\n";
         slow.0.get_mut().write_all(head.as_bytes()).unwrap();
         service.signal(Signal::TERM);
         until(|| TcpStream::connect(&port.0).err().ok_or_else(|| "the service listens".to_owned()));

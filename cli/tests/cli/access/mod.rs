@@ -1,5 +1,6 @@
 //! Access to the read service: tokens, TLS, hosts, the access log and the port for monitoring.
 
+mod defaults;
 mod draining;
 mod options;
 mod pages;
@@ -71,6 +72,12 @@ struct Answer {
     /// In lower case, and without the date.
     head: String,
     body: String,
+}
+
+impl Answer {
+    fn header(&self, name: &str) -> Option<&str> {
+        self.head.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
+    }
 }
 
 impl Port {

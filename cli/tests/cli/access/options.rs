@@ -102,12 +102,6 @@ mod busy {
             port.send("GET", "/api/no/such/address/at/all", "host: other.example\r\n", "").status,
             421
         );
-        assert!(!service.log().contains("http.hosts"), "{}", service.log());
-
-        let (open, port) = start(&sandbox, &["data/prices"]);
-        port.awaits("/readyz", "", 200);
-        assert_eq!(port.send("GET", LOOKUP, "host: other.example\r\n", "").status, 200);
-        assert_eq!(open.log().matches("http.hosts").count(), 1);
     }
 
     #[test]

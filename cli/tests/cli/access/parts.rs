@@ -40,10 +40,6 @@ fn instance(sandbox: &Sandbox, log: &str, arguments: &[&str], variables: &[(&str
 }
 
 impl Answer {
-    fn header(&self, name: &str) -> Option<&str> {
-        self.head.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
-    }
-
     fn version(&self) -> u64 {
         self.header("hollowcast-version").unwrap_or_else(|| panic!("{self:?}")).parse().unwrap()
     }
@@ -150,7 +146,8 @@ mod busy {
         assert_eq!((mixed.status, mixed.version(), mixed.header("hollowcast-part")), (421, 3, Some("0/2")));
         assert_eq!(mixed.json()["parts"], json!(["1/2", "0/2", "1/2", "0/2"]));
 
-        let status_if_known = |path: String| port.send("GET", &path, "if-none-match: \"3\"\r\n", "").status;
+        let known = format!("if-none-match: {}\r\n", get("/airports/Shop/1").header("etag").unwrap());
+        let status_if_known = |path: String| port.send("GET", &path, &known, "").status;
         let paths = [format!("/{}", own[0]), format!("/{}", foreign[0]), String::new()];
         assert_eq!(paths.map(|path| status_if_known(format!("/api/airports/Item{path}"))), [304, 421, 501]);
         assert_eq!(get(&format!("/airports/Item/{}?version=2", own[0])).json()["name"], json!(names(2)[0]));

@@ -217,11 +217,17 @@ fn the_past_is_shown_with_history_and_the_present_with_read() {
     assert_eq!(port.get("/metrics", "").status, 401);
 
     // An ETag confirms nothing to a token without the right.
-    let cached = |path, name, tag| {
-        port.send("GET", path, &format!("{}if-none-match: \"{tag}\"\r\n", bearer(name)), "")
+    let cached = |path, name| {
+        let known = port.get(path, "historian");
+        port.send(
+            "GET",
+            path,
+            &format!("{}if-none-match: {}\r\n", bearer(name), known.header("etag").unwrap()),
+            "",
+        )
     };
-    assert_eq!(["reader", "stranger", ""].map(|name| cached(LOOKUP, name, 2).status), [304, 404, 401]);
-    assert_eq!(cached("/api/prices/Item/apple?version=1", "reader", 1).status, 403);
+    assert_eq!(["reader", "stranger", ""].map(|name| cached(LOOKUP, name).status), [304, 404, 401]);
+    assert_eq!(cached("/api/prices/Item/apple?version=1", "reader").status, 403);
     assert_eq!(port.get("/api/s%61laries/Item/apple", "reader").status, 404);
     // "historian:reader-token" in Base64: the user name of a browser means nothing.
     let browser =

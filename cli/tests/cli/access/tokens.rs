@@ -52,9 +52,9 @@ mod busy {
     }
 
     #[test]
-    fn a_broken_file_keeps_its_tokens_and_an_empty_one_has_none() {
+    fn a_broken_file_keeps_only_the_tokens_that_it_still_contains() {
         let sandbox = prices();
-        sandbox.file("tokens.toml", line("shop", READ));
+        sandbox.file("tokens.toml", ["shop", "removed", "comment"].map(|name| line(name, READ)).concat());
         sandbox.file("token", "first-token\n");
         sandbox.file("serve.toml", "http.token_file = 'token'\nhttp.tokens_file = 'tokens.toml'\n");
         let (service, port) = start(&sandbox, &["data/prices", "--config=serve.toml"]);
@@ -62,19 +62,27 @@ mod busy {
             |value| format!("hollowcast_http_reload_failing{{setting=\"http.tokens_file\"}} {value}");
         port.awaits(LOOKUP, "first", 200);
 
-        replace(&sandbox, "tokens.toml", "shop = {");
+        let [shop, comment, new] = ["shop", "comment", "new"].map(|name| line(name, READ));
+        replace(&sandbox, "tokens.toml", format!("typo\n{shop}# {comment}{new}"));
         replace(&sandbox, "token", "second-token\n");
-        service.logs("http.tokens_file stays as it was: tokens.toml, line 1");
+        service.logs("only the tokens that it still contains work: tokens.toml, line 1");
+        port.awaits(LOOKUP, "removed", 401);
         port.awaits(LOOKUP, "second", 200);
-        assert_eq!(["shop", "first"].map(|name| port.get(LOOKUP, name).status), [200, 401]);
+        let statuses = ["shop", "comment", "new", "first"].map(|name| port.get(LOOKUP, name).status);
+        assert_eq!(statuses, [200, 401, 401, 401]);
         assert!(port.get("/metrics", "second").body.contains(&failing(1)));
 
-        replace(&sandbox, "tokens.toml", "");
+        std::fs::remove_file(sandbox.folder().join("tokens.toml")).unwrap();
         replace(&sandbox, "token", "");
-        service.logs("http.tokens_file is reloaded");
-        service.logs("http.token_file stays as it was");
-        assert_eq!(["shop", "", "second"].map(|name| port.get(LOOKUP, name).status), [401, 401, 200]);
-        assert!(port.get("/metrics", "second").body.contains(&failing(0)));
+        port.awaits(LOOKUP, "shop", 401);
+        port.awaits(LOOKUP, "second", 401);
+        assert_eq!(port.get(LOOKUP, "").status, 401);
+
+        replace(&sandbox, "tokens.toml", new);
+        port.awaits(LOOKUP, "new", 200);
+        assert!(port.get("/metrics", "new").body.contains(&failing(0)));
+        replace(&sandbox, "tokens.toml", "");
+        port.awaits(LOOKUP, "new", 401);
     }
 
     #[test]

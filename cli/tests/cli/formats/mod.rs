@@ -44,7 +44,7 @@ fn csv_is_exported_as_duckdb_writes_it() {
     assert!(
         export(&sandbox, &["--format=csv", "--bom", "--delimiter=tab"]).starts_with("\u{feff}id\tname\t")
     );
-    sandbox.run("export", &["--bom"]).fails(2, &["--format csv"]);
+    sandbox.run("export", &["--bom", "--format=jsonl"]).fails(2, &["--format csv"]);
 }
 
 #[test]

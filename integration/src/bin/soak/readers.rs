@@ -63,7 +63,8 @@ impl Reader {
     pub(super) async fn get(&self, path: &str) -> Result<(String, serde_json::Value)> {
         let answer = self.client.get(format!("{}/api/airports/{path}", self.url)).send().await?;
         let answer = answer.error_for_status()?;
-        let version = answer.headers().get("etag").and_then(|tag| tag.to_str().ok()).unwrap_or_default();
+        let version =
+            answer.headers().get("hollowcast-version").and_then(|tag| tag.to_str().ok()).unwrap_or_default();
         let version = version.to_owned();
         Ok((version, answer.json().await?))
     }

@@ -9,6 +9,7 @@ use clap::Args;
 use hollowcast_kv_client::internal::quoted;
 use hollowcast_kv_client::{Content, GroupId, Topology};
 use hollowcast_kv_datasets::{Analysis, Plan, Share};
+use hollowcast_records::internal::shell;
 use hollowcast_runtime::output::{bytes, counted, json_line, print_table};
 use serde_json::json;
 
@@ -42,7 +43,7 @@ impl Analyze {
             Some(path) => {
                 std::fs::write(path, json_line(&plan)?)
                     .with_context(|| format!("cannot write {}", path.display()))?;
-                format!("`load --plan {}` applies it", path.display())
+                format!("`load --plan {}` applies it", shell::quoted(&path.to_string_lossy()))
             }
             None => "--output writes it".to_owned(),
         };

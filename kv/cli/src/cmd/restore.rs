@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::Dataset;
 use hollowcast::consumer::{LogEntry, Memory};
+use hollowcast::internal::advice::quoted;
 use hollowcast::internal::loader::{Chain, Loaded, VersionLoader, VersionName};
 use hollowcast_kv_client::Error;
 use hollowcast_kv_client::internal::listed;
@@ -57,9 +58,10 @@ impl Restore {
         let namespaces = restore(&client, &dataset, &state, bars()).await?;
         let (version, published) =
             (state.version().0, time(UNIX_EPOCH + Duration::from_millis(manifest.created_at_ms)));
+        let url = quoted(&dataset.to_string());
         let keys = counted(state.len(), "key", "keys");
         common.report(
-            format!("restored version {version} of {published}: {keys} in {}; later writes are lost\na feed of this cluster may now take the dataset over; if this was for practice, run `hollowcast-kv feed {dataset} --forget`", listed(&namespaces)),
+            format!("restored version {version} of {published}: {keys} in {}; later writes are lost\na feed of this cluster may now take the dataset over; if this was for practice, run `hollowcast-kv feed {url} --forget`", listed(&namespaces)),
             json!({ "version": version, "published": published, "keys": state.len(), "namespaces": namespaces }),
         )
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{BufWriter, Write};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
@@ -77,6 +78,10 @@ impl SalvageFolders {
         let work = TempDir::with_prefix_in("salvage-", &parent).with_context(unwritable)?;
         let (scratch, files) = (work.path().to_owned(), work.path().join("files"));
         fs::create_dir(&files)?;
+        // Both get all values of the data folders.
+        for folder in [&scratch, &files] {
+            fs::set_permissions(folder, fs::Permissions::from_mode(0o700))?;
+        }
         let exporting = tokio::task::spawn_blocking({
             let files = files.clone();
             move || export(&Salvage::open(&data, &scratch)?, &files).context("cannot write the export")

@@ -26,6 +26,7 @@ mod tests;
 mod transaction;
 mod view;
 
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
@@ -167,9 +168,27 @@ impl Store {
     }
 }
 
+/// Keeps other users from reading the data, also in a folder that somebody has prepared.
+fn make_private(folder: &Path) -> io::Result<()> {
+    /// Marks a folder that all users share, such as `/tmp`.
+    const STICKY: u32 = 0o1000;
+    let mode = fs::metadata(folder)?.permissions().mode();
+    // Only its owner can change a folder, and the root of a volume often belongs to another user.
+    let is_private =
+        mode & STICKY == 0 && fs::set_permissions(folder, fs::Permissions::from_mode(0o700)).is_ok();
+    if !is_private && mode & 0o001 != 0 {
+        tracing::warn!(
+            "other users can read {}, which is not this node's own: keep the data in a folder below it",
+            folder.display()
+        );
+    }
+    Ok(())
+}
+
 /// Creates the folder, or checks that this release can read it.
 fn require_format(folder: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(folder)?;
+    make_private(folder)?;
     let mut file = fs::File::options().read(true).append(true).create(true).open(folder.join("format"))?;
     let found = io::read_to_string(&file)?;
     if found.is_empty() {

@@ -211,3 +211,19 @@ async fn collected_writes_are_answered_after_a_shared_sync() {
     let syncs = futures::future::join_all((0..40).map(write)).await;
     assert!(syncs.iter().all(|count| (1..=2).contains(count)), "{syncs:?}");
 }
+
+#[test]
+fn a_data_folder_is_private_unless_all_users_share_it() {
+    let parent = TempDir::new().unwrap();
+    for (name, before, after) in
+        [("new", None, 0o700), ("prepared", Some(0o755), 0o700), ("tmp", Some(0o1777), 0o1777)]
+    {
+        let folder = parent.path().join(name);
+        if let Some(mode) = before {
+            fs::create_dir(&folder).unwrap();
+            fs::set_permissions(&folder, fs::Permissions::from_mode(mode)).unwrap();
+        }
+        Store::open(&folder, 1 << 20, &Tuning::default()).unwrap();
+        assert_eq!(folder.metadata().unwrap().permissions().mode() & 0o7777, after, "{name}");
+    }
+}

@@ -256,7 +256,7 @@ impl Shared {
         while tasks.try_join_next().is_some() {}
         let mut followed = BTreeMap::clone(&self.followed.load());
         followed.remove(retired.name());
-        self.retired().insert(retired.name().to_owned(), (SystemTime::now(), Arc::clone(&retired.revisions)));
+        self.retired().insert(retired.name().to_owned(), SystemTime::now());
         self.followed.store(Arc::new(followed));
         self.older.forget(retired.name(), ..);
         retired.retirement.cancel();

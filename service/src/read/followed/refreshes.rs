@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use hollowcast::Consumer;
 use hollowcast::consumer::{
-    Compacted, ConsumerBuilder, ConsumerError, Refresh, RefreshListener, Replacement, StateChange,
+    Compacted, ConsumerBuilder, ConsumerError, Refresh, RefreshListener, Replacement,
 };
 use hollowcast::identifiers::ContentHash;
 use hollowcast::internal::cache::StateDirectory;
@@ -120,7 +120,7 @@ impl Followed {
         }
         let served = state.version().0;
         if before.as_ref().is_none_or(|before| !Arc::ptr_eq(&before.state, &state)) {
-            self.current.store(Some(Arc::new(Prepared::new(state, before.as_deref(), &self.revisions))));
+            self.current.store(Some(Arc::new(Prepared::new(state, before.as_deref()))));
             replaced.retain(|state| state.strong_count() > 0);
             replaced.extend(before.map(|before| Arc::downgrade(&before.state)));
         }
@@ -131,12 +131,19 @@ impl Followed {
 
     /// Tells receivers about the current version, unless it is `told` already. Its description has been read by now. Returns its number and content.
     fn tell(&self, told: Option<(u64, ContentHash)>) -> Option<(u64, ContentHash)> {
-        let current = self.current.load().as_ref().map(|current| (current.version(), current.content));
+        let prepared = self.current.load_full()?;
+        let current = Some((prepared.version(), prepared.content));
         if current != told {
             let [from, version] = [told, current].map(|known| known.map_or(0, |(version, _)| version));
             let (dataset, at) = (self.name().to_owned(), SystemTime::now().into());
             // Without receivers, nobody needs it.
-            let _ = self.refreshes.send(Refreshed { dataset, from, version, at });
+            let _ = self.refreshes.send(Refreshed {
+                dataset,
+                from,
+                version,
+                at,
+                revision: prepared.revision.clone(),
+            });
         }
         current
     }
@@ -154,14 +161,6 @@ impl Followed {
 struct Listener(Weak<Followed>);
 
 impl RefreshListener for Listener {
-    fn changed(&self, change: &StateChange) {
-        // The first refresh may replace a recorded state before it is shown. Clients can have it from the process before.
-        if let Some(followed) = self.0.upgrade().filter(|_| change.previous.version().is_none()) {
-            let mut revisions = followed.revisions.lock().unwrap_or_else(PoisonError::into_inner);
-            revisions.note(change.state.version().0, change.state.content_hash());
-        }
-    }
-
     fn replaced(&self, _replacement: &Replacement) {
         if let Some(followed) = self.0.upgrade() {
             followed.forget_others();

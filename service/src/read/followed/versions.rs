@@ -135,7 +135,7 @@ impl Followed {
     async fn load(&self, Wanted { manifest, entry }: Wanted, current: &View) -> Result<Prepared, ReadError> {
         let current = &current.version;
         if let Some(state) = self.replaced(manifest) {
-            return Ok(Prepared::new(state, Some(current), &self.revisions));
+            return Ok(Prepared::new(state, Some(current)));
         }
         // Without a start, the version is loaded from a snapshot. The current state may be of a log that was replaced.
         let followed = self.consumer.get().and_then(Consumer::entry);
@@ -156,7 +156,7 @@ impl Followed {
             }
             loaded => loaded?,
         };
-        Ok(Prepared::new(loaded.state, Some(current), &self.revisions))
+        Ok(Prepared::new(loaded.state, Some(current)))
     }
 
     /// Frees all versions but the current one. After a repair, they may come from a stolen key, and prove nothing by

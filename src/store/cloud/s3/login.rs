@@ -17,6 +17,7 @@ use super::process::{self, expiration};
 use super::profiles::{Profile, Profiles};
 use super::sdk::{check_sso_variables, http_client, login_error};
 use super::source::{Origin, Source};
+use crate::advice::command_line::quoted;
 use crate::store::Failure;
 use crate::store::cloud::login_client::{LoginClient, member};
 use crate::store::cloud::renewing::{Lifetime, Login, RELOAD_FILE};
@@ -113,7 +114,7 @@ impl AwsLogin {
                     provider.provide_credentials().await.map_err(|error| match login_error(error) {
                         error if error.failure == Failure::Transient => error,
                         error => LoginError {
-                            reason: format!("{error}; run `aws sso login --profile {profile}`"),
+                            reason: format!("{error}; run `aws sso login --profile {}`", quoted(&profile)),
                             ..error
                         },
                     })

@@ -11,6 +11,7 @@ use aws_credential_types::Credentials;
 use object_store::aws::AmazonS3ConfigKey as Key;
 
 use super::profiles::Profile;
+use crate::advice::command_line::quoted;
 use crate::store::cloud::settings::{Setting, Settings};
 use crate::store::login::LoginError;
 
@@ -245,6 +246,6 @@ fn refuse_interactive(profile: Profile, key: &str) -> Result<(), LoginError> {
     let Some(found) = profile.get(key) else { return Ok(()) };
     Err(found.error(&format!(
         "is not supported; use a second profile with `credential_process = aws configure export-credentials --profile {}`",
-        profile.name
+        quoted(profile.name)
     )))
 }
