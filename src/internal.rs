@@ -43,6 +43,7 @@ pub mod prelude {
     pub use crate::schema::logical::JoinLabels;
     pub use crate::schema::logical::address::HostBits;
     pub use crate::state::dynamic::DynamicRows;
+    pub use crate::state::hash_order::TableHashOrder;
     pub use crate::state::index::IndexInternals;
     pub use crate::state::index::count::IndexCount;
     pub use crate::state::index::declared::ParseInterval;
@@ -239,6 +240,7 @@ pub mod signing {
 
 pub mod state {
     pub use crate::state::comparison::{ComparisonQueue, RowComparison, Stored};
+    pub use crate::state::hash_order::HashWindow;
     pub use crate::state::index::{DeclaredIndex, EXCLUSIVE, Floor, Overlaps, fold_case};
     pub use crate::state::row_set::{RowId, RowSet};
 

@@ -23,6 +23,7 @@ mod derived_scans;
 pub(crate) mod dynamic;
 mod encode;
 mod expansion;
+pub(crate) mod hash_order;
 pub(crate) mod index;
 pub(crate) mod internals;
 mod key;

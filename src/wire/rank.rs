@@ -61,7 +61,8 @@ impl Scale {
 
     /// Returns the value of a rank. The scale must have floats.
     #[inline]
-    pub(crate) fn float(self, rank: u64) -> f64 {
+    #[must_use]
+    pub fn float(self, rank: u64) -> f64 {
         let bits = rank.abs_diff(self.sign) | if rank < self.sign { self.sign } else { 0 };
         if self.sign == 1 << 31 { f32::from_bits(bits as u32).into() } else { f64::from_bits(bits) }
     }

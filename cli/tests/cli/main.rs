@@ -64,6 +64,8 @@ mod operations;
 #[cfg(target_os = "linux")]
 mod packed;
 mod packed_default;
+#[cfg(feature = "services")]
+mod paging;
 mod part_sums;
 mod periods;
 mod positions;

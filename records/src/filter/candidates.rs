@@ -4,6 +4,7 @@ use std::ops::Bound::{self, Excluded, Included};
 
 use hollowcast::State;
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::Type;
 use hollowcast::state::{
     Index, IndexDefinition, IndexField, IndexKind, IndexValue, IntervalDefinition, IntervalIndex, Row, Table,
@@ -15,7 +16,7 @@ use super::containing::Enclosure;
 use super::sort::Sort;
 
 /// An index is used if it leaves at most one of so many records. Each of its rows costs a cache miss, while a scan reads them in sequence.
-const SELECTIVITY: usize = 16;
+pub(super) const SELECTIVITY: usize = 16;
 /// An index is also used if it leaves at most so many records.
 const FEW: usize = 1000;
 
@@ -56,9 +57,9 @@ impl<'s, 'c> Planner<'s, 'c> {
             .then(|| Candidates { rows: Vec::from_iter(self.table.get_bytes(&key)), ..Candidates::default() })
     }
 
-    /// Returns the first `limit` matches and their ties, if all matches are one range of an index that has the order of `sort`. The others are
-    /// counted without reading them.
-    pub(super) fn in_order(&self, sort: &Sort, limit: usize) -> Option<Candidates<'s>> {
+    /// Returns the first `limit` matches after a position and their ties, if all matches are one range of an index that
+    /// has the order of `sort`. The others are counted without reading them.
+    pub(super) fn in_order(&self, sort: &Sort, after: &[u8], limit: usize) -> Option<Candidates<'s>> {
         let (field, is_descending) = sort.first().filter(|_| limit <= self.most())?;
         self.indexes().find_map(|index| {
             let at = index.fields().iter().position(|known| known.name() == field)?;
@@ -84,15 +85,25 @@ impl<'s, 'c> Planner<'s, 'c> {
                 row.with_record(|record| self.comparisons.iter().all(|known| known.holds(record) == Ok(true)))
             };
             rows()?.next_back().is_none_or(holds).then_some(())?;
-            let ordered: Rows<'s> = if is_descending { Box::new(rows()?.rev()) } else { Box::new(rows()?) };
+            let mut bytes = Vec::new();
+            let start = sort.first_value(after, &mut bytes).map(|value| [&equal[..], &[value]].concat());
+            let start = start.as_deref().map(Included);
+            let ordered: Rows<'s> = match is_descending {
+                true => Box::new(index.range(from, start.unwrap_or(to)).ok()?.rev()),
+                false => Box::new(index.range(start.unwrap_or(from), to).ok()?),
+            };
             let mut first = Vec::new();
-            for row in ordered.take(self.most() + 1) {
+            for (read, row) in ordered.enumerate() {
                 if first.len() >= limit && first.last().is_none_or(|last| !sort.is_tie(*last, row)) {
                     break;
                 }
-                first.push(row);
+                (read < self.most()).then_some(())?;
+                // The position may come from a query with other conditions, and lie outside of the range.
+                let is_after = |record: StructReader<'_>| sort.is_after(self.table, row, record, after);
+                if after.is_empty() || holds(row) && row.with_record(is_after) {
+                    first.push(row);
+                }
             }
-            (first.len() <= self.most()).then_some(())?;
             let (index, matches) = (Some(index.definition()), Some(index.count(from, to).ok()?));
             Some(Candidates { rows: first, index, interval_index: None, matches })
         })

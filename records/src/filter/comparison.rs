@@ -156,8 +156,7 @@ impl Comparison {
 
     /// Returns the faster form of this comparison, if it has one.
     pub(super) fn within_row(&self) -> Option<RowComparison> {
-        let without_null = RowComparison::new(&self.route, self.ranks)?;
-        Some(RowComparison { matches_null: self.matches_null, ..without_null })
+        RowComparison::new(&self.route, self.ranks, self.matches_null)
     }
 
     /// Returns the form of this comparison that a column answers, if it has one.
@@ -230,11 +229,11 @@ fn equals_folded(text: &[u8], folded: &[u8]) -> bool {
 }
 
 impl RowComparison {
-    /// Returns a comparison that null does not match, if `route` leads to a number in the row itself.
-    pub(super) fn new(route: &Route, ranks: Ranks) -> Option<Self> {
+    /// Returns a comparison, if `route` leads to a number in the row itself.
+    pub(super) fn new(route: &Route, ranks: Ranks, matches_null: bool) -> Option<Self> {
         let (member, route) = route.within_member();
         let Route::Number(number) = *route else { return None };
-        Some(Self { member, number, ranks, matches_null: false })
+        Some(Self { member, number, ranks, matches_null })
     }
 
     /// Returns the form of this comparison that a column answers.

@@ -1,6 +1,7 @@
 //! Finds, counts and sorts the records that match.
 
 mod packed;
+mod paging;
 
 use std::ops::Range;
 use std::sync::atomic::AtomicU64;
@@ -18,7 +19,7 @@ use super::candidates::{Candidates, Planner};
 use super::comparison::{Comparison, RowComparison};
 use super::containing::{Containing, Enclosure};
 use super::number::WordTest;
-use super::sort::{Sort, Sortable};
+use super::sort::{Sort, Sortable, first_word};
 use super::{Condition, FilterError};
 
 /// The largest number of parts that a thread scans between two looks at the clock.
@@ -42,6 +43,8 @@ pub struct Query<'s> {
     /// The networks or prefixes that one of the tests asks for.
     enclosure: Option<Enclosure>,
     sort: Sort,
+    /// Only matches after this position are kept. All records are after the empty one.
+    after: Vec<u8>,
     limit: usize,
     deadline: Option<Instant>,
 }
@@ -95,6 +98,7 @@ impl<'s> Query<'s> {
             tests: Vec::new(),
             enclosure: None,
             sort: Sort::by_key(schema, record),
+            after: Vec::new(),
             limit: usize::MAX,
             deadline: None,
         };
@@ -184,7 +188,8 @@ impl<'s> Query<'s> {
         let key = self.state.schema().key_names(self.record_type);
         let planner =
             Planner { state: self.state, table: self.table, comparisons: &self.comparisons, most_candidates };
-        let in_order = || self.tests.is_empty().then(|| planner.in_order(&self.sort, self.limit))?;
+        let in_order =
+            || self.tests.is_empty().then(|| planner.in_order(&self.sort, &self.after, self.limit))?;
         planner.by_key(&key).or_else(in_order).or_else(|| planner.by_index(self.enclosure.as_ref()))
     }
 
@@ -237,7 +242,7 @@ impl<'s> Query<'s> {
     }
 
     fn search(&self, rows: impl Iterator<Item = Row<'s>>, last: u64) -> Result<Matches<'s>, WireError> {
-        let early = self.sort.may_begin_by(last);
+        let early = self.sort.may_begin_within(first_word(&self.after), last);
         let may_be_first = holds_if_any(early);
         if !self.beyond_row.is_empty() || !self.tests.is_empty() {
             let mut damage = None;
@@ -290,7 +295,13 @@ impl<'s> Query<'s> {
     #[cold]
     #[inline(never)]
     fn keep(&self, kept: &mut Vec<Sortable<'s>>, row: Row<'s>) {
-        kept.push(self.sort.prepare(row));
+        if self.sort.is_after(self.table, row, row.reader(), &self.after) {
+            kept.push(self.sort.prepare(row));
+        }
+        // A section of the overlay is one part, however many records it has.
+        if kept.len() > CANDIDATES_PER_PART {
+            self.shorten(kept);
+        }
     }
 
     #[inline(always)]

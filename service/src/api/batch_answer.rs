@@ -3,13 +3,10 @@
 use axum::body::Bytes;
 use tokio::task::spawn_blocking;
 
-use super::budget::{Budget, LargeAnswer};
 use super::error::ApiError;
 use super::key_list::KeyList;
-use crate::read::View;
+use crate::read::{LargeAnswer, View};
 
-/// The memory for answers to lists of keys, which may name the same large record many times.
-static BATCHES: Budget = Budget::new(64 << 20);
 /// The most keys, and about the most bytes, that the thread of a request prints itself. More would delay its other
 /// requests; for fewer, handing them to another thread would be a large part of the work.
 const FEW_KEYS: usize = 512;
@@ -32,7 +29,7 @@ pub(super) async fn print_batch(view: View, type_name: String, keys: KeyList) ->
     if keys.is_empty() {
         return Ok(Bytes::from_static(b"[]"));
     }
-    let mut batch = Batch { view, type_name, keys, printed: 0, answer: LargeAnswer::new(&BATCHES) };
+    let mut batch = Batch { view, type_name, keys, printed: 0, answer: LargeAnswer::new() };
     batch.answer.text.reserve((USUAL_RECORD_BYTES * batch.keys.len()).min(FEW_BYTES / 2));
     if batch.keys.len() <= FEW_KEYS {
         batch.print_until(FEW_BYTES)?;

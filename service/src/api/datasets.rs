@@ -3,15 +3,17 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
-use axum::response::Response;
+use axum::body::Bytes;
+use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Path, Query, limit};
+use super::records::json;
 use super::revision::numbered;
 use crate::read::answers::{DatasetStatus, Difference, Event, Readers, SchemaAnswer, Timeline};
-use crate::read::{HeldPart, VersionParameter, Visible};
+use crate::read::{HeldPart, LargeAnswer, VersionParameter, Visible};
 
 /// The number of events in the list of datasets.
 const RECENT_EVENTS: usize = 20;
@@ -176,15 +178,21 @@ pub(super) struct Changes {
         ("from" = inline(VersionParameter), Path, description = "The version before: a number, `latest` or a time", example = 1),
         ("to" = inline(VersionParameter), Path, description = "The version after: a number, `latest` or a time", example = 2),
     ),
-    responses((status = 200, description = "The difference.", body = Difference), Errors),
+    responses(
+        (status = 200, description = "The difference.", body = Difference),
+        (status = 413, description = "The answer is too large, and needs a lower `limit`."),
+        Errors,
+    ),
 )]
 pub(super) async fn difference(
     datasets: Visible,
     Path((dataset, from, to)): Path<(String, VersionParameter, VersionParameter)>,
     Query(changes): Query<Changes>,
-) -> Result<Json<Difference>, ApiError> {
+) -> Result<impl IntoResponse, ApiError> {
     let dataset = datasets.find(&dataset)?;
     let limit = limit(changes.limit)?;
     let (from, to) = (dataset.resolve(from).await?, dataset.resolve(to).await?);
-    Ok(Json(dataset.with_history()?.difference(from, to, limit, changes.type_name.as_deref()).await?))
+    let difference =
+        dataset.with_history()?.difference(from, to, limit, changes.type_name.as_deref()).await?;
+    Ok(json(Bytes::from_owner(LargeAnswer::json(&difference)?)))
 }

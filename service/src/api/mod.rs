@@ -3,7 +3,6 @@
 //! The router and its description at `/api/openapi.json` are made from the same handlers.
 
 mod batch_answer;
-mod budget;
 mod datasets;
 mod error;
 mod events;

@@ -1,8 +1,9 @@
 //! Records by key, and searches.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::http::header::{CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
@@ -15,7 +16,7 @@ use super::extract::{AtVersion, Json, Path, Query, limit};
 use super::key_list::KeyList;
 use super::revision::{KnownVersions, numbered, tagged};
 use crate::read::answers::{RecordHistory, RecordPage};
-use crate::read::{ReadError, RecordQuery, VersionParameter, View, Visible};
+use crate::read::{Charge, ReadError, RecordQuery, VersionParameter, View, Visible};
 
 /// The longest time of a search. It ends with the records found so far.
 const SEARCH_TIME: Duration = Duration::from_secs(2);
@@ -110,7 +111,7 @@ pub(super) struct Search {
     #[serde(default)]
     #[param(example = "icao,name")]
     select: String,
-    /// `next` of the page before.
+    /// `next` of the page before, whose other parameters must be repeated. A number up to 10000 skips that many records instead.
     after: Option<String>,
     /// The largest number of records, at most 1000; 100 by default, and 1 with `containing`.
     limit: Option<usize>,
@@ -124,7 +125,8 @@ pub(super) struct Search {
 
 /// The records of a type
 ///
-/// All, or those that match a search, page by page. After two seconds, a search answers with the matches so far, and `next` continues it.
+/// All, or those that match a search, page by page. After two seconds, a search answers with the matches so far, and `next` continues it. A page also ends
+/// early if its records are large. Following `next` returns each record once, on any instance, and also across versions if the record stays unchanged.
 #[utoipa::path(
     get, path = "/{dataset}/{type}", tag = "records", params(TypePlace, Search),
     responses(
@@ -151,10 +153,21 @@ pub(super) async fn search(
         RecordQuery { q: q.clone(), containing: containing.clone(), sort, select, after, limit, deadline };
     let mut page = view.records(&type_name, query).await?;
     page.warnings = view.warnings(&type_name, &q, containing.as_deref());
-    // The next search can find more if the time has ended.
-    let is_complete = page.matches.is_some();
-    let answer = axum::Json(page);
-    Ok(if is_complete { tagged(&view, answer) } else { numbered(&view, answer) })
+    let text = serde_json::to_vec(&page).expect("a page has only valid JSON");
+    let answer = json(Bytes::from_owner(PrintedPage { text, _memory: page.memory }));
+    Ok(if page.is_repeatable { tagged(&view, answer) } else { numbered(&view, answer) })
+}
+
+/// A page that keeps its share of the memory until it has been sent.
+struct PrintedPage {
+    text: Vec<u8>,
+    _memory: Arc<Charge>,
+}
+
+impl AsRef<[u8]> for PrintedPage {
+    fn as_ref(&self) -> &[u8] {
+        &self.text
+    }
 }
 
 /// Records by a list of keys

@@ -7,38 +7,22 @@ use axum::http::StatusCode;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::Response;
 use maud::html;
-use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::failure::Failure;
 use super::visit::Visit;
 use crate::api::numbered;
 use crate::read::{ReadError, RecordQuery, View, blocking};
 
-/// The longest time of a search. A sorted one gets more, and must still end within the time of a request.
+/// The time of a search. It cannot end early, so it gets overtime, and must still end within the time of a request.
 const PATIENCE: Duration = Duration::from_secs(4);
-/// Limits the memory of the files that are being built or sent. Further downloads wait.
-static DOWNLOADS: Semaphore = Semaphore::const_new(4);
-
-struct Download {
-    file: Vec<u8>,
-    _permit: SemaphorePermit<'static>,
-}
-
-impl AsRef<[u8]> for Download {
-    fn as_ref(&self) -> &[u8] {
-        &self.file
-    }
-}
 
 pub(super) async fn csv(visit: &Visit, view: &View) -> Result<Response, Failure> {
     let Visit { subject, parameters, names, .. } = visit;
-    let permit = DOWNLOADS.acquire().await.expect("it is never closed");
     let query = RecordQuery::new(parameters.q.trim(), 0, Instant::now() + PATIENCE);
     let query =
         RecordQuery { sort: parameters.sort.clone(), containing: parameters.containing.clone(), ..query };
     let (source, type_name) = (view.clone(), names.type_name.clone());
-    let built =
-        blocking(move || source.csv(&type_name, query).map(|file| Download { file, _permit: permit }));
+    let built = blocking(move || source.csv(&type_name, &query));
     let download = built.await.map_err(|error| match error {
         ReadError::Invalid(reason) => Failure::plain(
             StatusCode::BAD_REQUEST,

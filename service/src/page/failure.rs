@@ -159,6 +159,7 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
             told("This instance serves only one partition", html! { (super::events::sentence(reason)) }, none)
         }
         ReadError::TooSlow { .. } => told("The search timed out", html! { (error) }, none),
+        ReadError::NoMemory => told("The service is busy", html! { (error) }, none),
         error => told("Invalid request", html! { bdi { (error) } }, none),
     }
 }

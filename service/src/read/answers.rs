@@ -262,14 +262,15 @@ pub(crate) struct Refreshed {
 
 /// A part of the records of a type.
 ///
-/// Without `sort`, records are in the order of their keys. Without `q` too, types with no key or more than 100,000 records are in stored order, which can differ between versions.
+/// Without `sort`, records are in the order of their keys. They are in the order of the keys' hashes in a search that runs out of time, and in the list of a
+/// type with no key or more than 100,000 records. Neither order depends on the instance or the version.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RecordPage {
     /// The version.
     pub version: u64,
     /// Number of records of the type.
     pub total: u64,
-    /// Number of records that match the search; none if the time ended before all were searched.
+    /// Number of records that match the search; none on all pages of a search that has run out of time.
     pub matches: Option<u64>,
     /// Number of records that were tested; less than `total` if the time ended, or if no scan was needed.
     pub searched: u64,
@@ -285,11 +286,17 @@ pub struct RecordPage {
     /// The key of each record as `hollowcast get` accepts it; empty if the type has no key.
     #[serde(skip)]
     pub keys: Vec<String>,
-    /// Pass this as `after` for the next page; none at the end.
+    /// Pass this as `after` for the next page, to any instance. Only the last page has none; earlier ones can be short or empty.
     pub next: Option<String>,
     /// Filters that may not mean what they seem to; absent if there is none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// Whether the same request gets the same page again, because neither time nor memory was short.
+    #[serde(skip)]
+    pub(crate) is_repeatable: bool,
+    /// The memory for the records and for one copy of them.
+    #[serde(skip)]
+    pub(crate) memory: std::sync::Arc<super::Charge>,
 }
 
 /// A record and its past.

@@ -1,6 +1,7 @@
 //! The difference between two versions.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 use hollowcast::internal::prelude::*;
@@ -11,10 +12,16 @@ use hollowcast_records::{Field, RecordKey, record_json, sort_key};
 
 use super::ReadError;
 use super::answers::{Change, ChangeCounts, Difference, FieldCount, KeyedChange, TypeDifference};
+use super::budget::{ANSWERS, Charge, WORK};
 use super::prepared::Prepared;
 
 /// How long the fields of changed records are compared. Afterwards, changes are only counted.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// The same happens when so many records are kept as examples of the changed fields, which take about `EXAMPLE_BYTES`.
+const MOST_EXAMPLES: usize = 100_000;
+const EXAMPLE_BYTES: usize = 160;
+/// How long a comparison waits for others to free that memory.
+const WAIT: Duration = Duration::from_secs(5);
 
 /// Compares all types of two versions, or only one. Returns at most `limit` records of each kind.
 pub(super) fn between(
@@ -32,14 +39,16 @@ pub(super) fn between(
         return Err(ReadError::UnknownType { version: newer.version().0, name: name.to_owned(), known });
     }
     let fields = FieldComparison::new(older.schema(), newer.schema());
-    let deadline = Instant::now() + PATIENCE;
+    let _examples = WORK.wait_for(MOST_EXAMPLES * EXAMPLE_BYTES, Instant::now() + WAIT)?;
+    let (deadline, mut memory) = (Instant::now() + PATIENCE, ANSWERS.charge());
     let types = names.into_iter().map(|name| {
-        let comparer = Comparer { older, newer, name, fields: &fields, limit, deadline };
+        let comparer =
+            Comparer { older, newer, name, fields: &fields, limit, deadline, examples: AtomicUsize::new(0) };
         let (add, append) =
             (|all: &mut _, pair| comparer.add(all, pair), |all: &mut _, more| comparer.append(all, more));
-        comparer.describe(comparison.fold(name, Found::default, add, append)?)
+        comparer.describe(comparison.fold(name, Found::default, add, append)?, &mut memory)
     });
-    let types = types.collect::<hollowcast::Result<_>>()?;
+    let types = types.collect::<Result<_, _>>()?;
     Ok(Difference { from: older.version().0, to: newer.version().0, types })
 }
 
@@ -51,6 +60,8 @@ struct Comparer<'s> {
     fields: &'s FieldComparison,
     limit: usize,
     deadline: Instant,
+    /// The number of records that all threads keep for the changed fields.
+    examples: AtomicUsize,
 }
 
 /// The number of changes, and those that may be shown.
@@ -101,12 +112,13 @@ impl<'s> Comparer<'s> {
             }
             RecordPair::Changed(before, after) => {
                 found.counts.changed += 1;
-                if Instant::now() < self.deadline {
+                if Instant::now() < self.deadline && self.examples.load(Relaxed) < MOST_EXAMPLES {
                     found.compared += 1;
                     let key = self.key(self.newer, after)?;
                     for field in self.differences(before, after)? {
                         let (count, first) = found.changed.entry(field.path).or_default();
                         *count += 1;
+                        self.examples.fetch_add(usize::from(first.0.len() < self.limit), Relaxed);
                         first.add(&key, (before, after), self.limit);
                     }
                 }
@@ -125,7 +137,9 @@ impl<'s> Comparer<'s> {
         for (field, (count, first)) in more.changed {
             let (sum, all) = found.changed.entry(field).or_default();
             *sum += count;
+            let examples = all.0.len() + first.0.len();
             all.append(first, self.limit);
+            self.examples.fetch_sub(examples - all.0.len(), Relaxed);
         }
     }
 
@@ -145,7 +159,7 @@ impl<'s> Comparer<'s> {
     }
 
     /// Chooses the records to show, and prints them.
-    fn describe(&self, found: Found<'s>) -> hollowcast::Result<TypeDifference> {
+    fn describe(&self, found: Found<'s>, memory: &mut Charge) -> Result<TypeDifference, ReadError> {
         let mut fields: Vec<_> = found.changed.into_iter().collect();
         fields.sort_by_key(|(_, (count, _))| *count);
         // A record with several changes is shown with the others that have its rarest change.
@@ -153,21 +167,28 @@ impl<'s> Comparer<'s> {
         let by_rarity = fields.iter().flat_map(|(_, (_, first))| &first.0);
         let changed =
             by_rarity.filter(|(key, _)| shown.insert(*key)).take(self.limit).map(|(_, (before, after))| {
-                let fields = self.differences(*before, *after)?.into_iter().map(Field::new).collect();
+                let fields: Vec<_> = self.differences(*before, *after)?.into_iter().map(Field::new).collect();
+                for field in &fields {
+                    let values =
+                        [&field.from, &field.to].into_iter().flatten().map(|value| value.get().len());
+                    memory.add(size_of_val(field) + field.field.len() + values.sum::<usize>())?;
+                }
                 Ok(KeyedChange {
                     key: self.printed(self.newer, *after)?.0,
                     change: Change::Changed { fields },
                 })
             });
-        let changed = changed.collect::<hollowcast::Result<_>>()?;
-        let added = found.added.0.into_values().map(|row| {
-            let (key, record) = self.printed(self.newer, row)?;
-            Ok(KeyedChange { key, change: Change::Added { record } })
-        });
-        let removed = found.removed.0.into_values().map(|row| {
-            let (key, record) = self.printed(self.older, row)?;
-            Ok(KeyedChange { key, change: Change::Removed { record } })
-        });
+        let changed = changed.collect::<Result<_, ReadError>>()?;
+        let mut print = |state, rows: First<Row<'s>>, change: fn(_) -> Change| {
+            let changes = rows.0.into_values().map(|row| {
+                let (key, record) = self.printed(state, row)?;
+                memory.add(key.len() + record.get().len())?;
+                Ok(KeyedChange { key, change: change(record) })
+            });
+            changes.collect::<Result<_, ReadError>>()
+        };
+        let added = print(self.newer, found.added, |record| Change::Added { record })?;
+        let removed = print(self.older, found.removed, |record| Change::Removed { record })?;
         let count = |(field, (records, _)): &(String, (u64, _))| FieldCount {
             field: field.clone(),
             records: *records,
@@ -179,8 +200,8 @@ impl<'s> Comparer<'s> {
             compared: found.compared,
             fields: fields.iter().map(count).collect(),
             changed,
-            added: added.collect::<hollowcast::Result<_>>()?,
-            removed: removed.collect::<hollowcast::Result<_>>()?,
+            added,
+            removed,
         })
     }
 

@@ -93,6 +93,17 @@ pub enum ReadError {
         /// Number of records of the type.
         total: u64,
     },
+    /// An answer needs more memory than all answers together may have.
+    #[error("the answer has more than {mebibytes} MiB: ask for fewer records at a time")]
+    TooLarge {
+        /// The memory for all answers.
+        mebibytes: usize,
+    },
+    /// Other requests hold the memory that this one needs.
+    #[error(
+        "other requests are using the memory that this one needs: try again in a few seconds, or ask for fewer records at a time"
+    )]
+    NoMemory,
     /// Two older versions are loaded and in use.
     #[error(
         "two older versions are in use already, which is the most that this service loads: try again in a few seconds"
@@ -151,9 +162,12 @@ impl ReadError {
             Self::ForeignKey { .. } => StatusCode::MISDIRECTED_REQUEST,
             Self::OnlyPart(_) => StatusCode::NOT_IMPLEMENTED,
             Self::Held(_) => StatusCode::CONFLICT,
-            Self::NotLoaded { .. } | Self::TooManyVersions | Self::TooManyWaits | Self::Unavailable(_) => {
-                StatusCode::SERVICE_UNAVAILABLE
-            }
+            Self::TooLarge { .. } => StatusCode::PAYLOAD_TOO_LARGE,
+            Self::NotLoaded { .. }
+            | Self::TooManyVersions
+            | Self::TooManyWaits
+            | Self::NoMemory
+            | Self::Unavailable(_) => StatusCode::SERVICE_UNAVAILABLE,
             Self::Damaged(_) => StatusCode::INTERNAL_SERVER_ERROR,
         }
     }

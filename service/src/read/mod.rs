@@ -4,6 +4,7 @@
 //! or as pages.
 
 pub mod answers;
+mod budget;
 mod cursor;
 mod datasets;
 mod difference;
@@ -15,6 +16,7 @@ mod history;
 mod holds;
 mod known;
 mod lineage;
+mod listing;
 mod named;
 mod older;
 mod pace;
@@ -23,7 +25,6 @@ mod past;
 mod prepared;
 mod schema;
 mod search;
-mod sorted;
 mod taken_back;
 #[cfg(test)]
 mod tests;
@@ -31,6 +32,7 @@ mod view;
 mod visible;
 mod words;
 
+pub(crate) use budget::{Charge, LargeAnswer};
 pub use datasets::{Datasets, ListenerOf, Options, Source};
 pub(crate) use download::DOWNLOAD_RECORDS;
 pub use error::ReadError;

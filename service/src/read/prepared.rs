@@ -1,6 +1,6 @@
 //! A version in memory, prepared for reading by names and texts.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use axum::http::HeaderValue;
 use hollowcast::State;
@@ -12,7 +12,6 @@ use hollowcast_records::ingest::{InputError, KeyParser};
 
 use super::ReadError;
 use super::schema::Sizes;
-use super::sorted::SortedKeys;
 
 /// A version with everything that is compiled once, so that a lookup only parses its key, reads the record and prints it.
 pub(super) struct Prepared {
@@ -24,8 +23,6 @@ pub(super) struct Prepared {
     pub(super) number_header: HeaderValue,
     pub(super) etag: HeaderValue,
     pub(super) plans: Arc<Plans>,
-    /// The keys of each type, in the order of the schema. They are sorted when somebody browses the type.
-    sorted: Vec<OnceLock<SortedKeys>>,
     pub(super) sizes: Arc<Sizes>,
 }
 
@@ -52,11 +49,10 @@ impl Prepared {
         let schema = state.schema();
         let known = other.map(|other| &other.plans).filter(|plans| plans.schema == *schema);
         let plans = known.map_or_else(|| Arc::new(Plans::new(schema)), Arc::clone);
-        let sorted = plans.types.iter().map(|_| OnceLock::new()).collect();
         let sizes = other.map(|other| Arc::clone(&other.sizes)).unwrap_or_default();
         let number_header = HeaderValue::from(state.version().0);
         let etag = HeaderValue::try_from(format!("\"{revision}\"")).expect("digits and letters are valid");
-        Self { state, content, revision, number_header, etag, plans, sorted, sizes }
+        Self { state, content, revision, number_header, etag, plans, sizes }
     }
 
     pub(super) fn version(&self) -> u64 {
@@ -79,16 +75,6 @@ impl Prepared {
         }
         let known = self.plans.types.iter().map(|known| known.name.as_str()).collect::<Vec<_>>().join(", ");
         ReadError::UnknownType { version: self.version(), name: name.to_owned(), known }
-    }
-
-    /// Returns the keys of a type in ascending order.
-    pub(super) fn sorted(&self, plan: &TypePlan, table: &Table) -> Result<&SortedKeys, ReadError> {
-        let sorted = &self.sorted[plan.index.0 as usize];
-        if let Some(sorted) = sorted.get() {
-            return Ok(sorted);
-        }
-        let keys = SortedKeys::of(table)?;
-        Ok(sorted.get_or_init(|| keys))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Pages of records: all of them, or those that match a key, words and filters, or contain a value.
 
 use std::net::IpAddr;
-use std::time::Duration;
+use std::sync::Arc;
 
 use hollowcast::internal::prelude::*;
 use hollowcast::state::{Row, Table};
@@ -10,75 +10,95 @@ use hollowcast_records::internal::address_fields;
 use hollowcast_records::{RecordKey, record_json};
 
 use super::answers::RecordPage;
-use super::cursor::Cursor;
+use super::budget::ANSWERS;
 use super::part::refuse_partial;
 use super::prepared::{Prepared, TypePlan};
 use super::words::Words;
 use super::{ReadError, RecordQuery};
 
-/// Types with a key and at most so many records are listed by key. Sorting more would take longer than people wait.
-const SORTED: u64 = 100_000;
 /// The largest number of filters, of fields to sort by, and of selected fields.
 const MOST: usize = 100;
-/// Additional time for a search that would be wrong if it ended early: a sorted one, or one that skips the matches of earlier pages.
-const OVERTIME: Duration = Duration::from_secs(5);
+/// A page ends when its records have so many bytes, which leaves room in the budget for other answers.
+const PAGE_BYTES: usize = 8 << 20;
 
-/// Returns a page of the records of a type.
-pub(super) fn page(
-    version: &Prepared,
-    type_name: &str,
-    asked: &RecordQuery,
-) -> Result<RecordPage, ReadError> {
-    let (schema, (plan, _)) = (version.state.schema(), version.find(type_name)?);
-    let select = fields(&asked.select)?;
-    let selection = Selection::new(schema, plan.index, &select)?;
-    let (rows, mut page) = matches(version, type_name, asked)?;
-    for row in rows {
-        let record = record_json(schema, &version.plans.printer, &plan.name, row)?;
-        page.keys.extend(plan.has_key().then(|| RecordKey::of(schema, &plan.name, &record).shown()));
-        page.records.push(if select.is_empty() { record } else { selection.apply(&record) });
-    }
-    Ok(page)
+/// A question about the records of a type in one version.
+pub(super) struct Search<'v> {
+    pub(super) version: &'v Prepared,
+    pub(super) plan: &'v TypePlan,
+    pub(super) table: &'v Table,
+    pub(super) asked: &'v RecordQuery,
 }
 
-/// Returns the rows of a page, and the page without its records.
-pub(super) fn matches<'v>(
-    version: &'v Prepared,
-    type_name: &str,
-    asked: &'v RecordQuery,
-) -> Result<(Vec<Row<'v>>, RecordPage), ReadError> {
-    let (plan, table) = version.find(type_name)?;
-    refuse_partial(type_name, table.part(), "a list or a search")?;
-    let cursor = asked.after.as_deref().map(str::parse).transpose()?.unwrap_or_default();
-    let search = Search { version, plan, table, asked, cursor };
-    let is_list = asked.q.trim().is_empty() && asked.sort.is_empty() && asked.containing.is_none();
-    if is_list { search.list() } else { search.find() }
-}
-
-struct Search<'v> {
-    version: &'v Prepared,
-    plan: &'v TypePlan,
-    table: &'v Table,
-    asked: &'v RecordQuery,
-    cursor: Cursor,
+/// The matches of a search, in their order.
+pub(super) struct Compiled<'v> {
+    /// The record whose key was entered, if it comes first. `query` does not match it.
+    pub(super) named: Option<Row<'v>>,
+    pub(super) query: Query<'v>,
 }
 
 impl<'v> Search<'v> {
-    /// Lists all records, which needs no scan.
-    fn list(&self) -> Result<(Vec<Row<'v>>, RecordPage), ReadError> {
-        let (skipped, limit) = (self.cursor.skipped, self.asked.limit);
-        let rows: Vec<Row<'_>> = if self.plan.has_key() && self.table.len() <= SORTED {
-            self.version.sorted(self.plan, self.table)?.rows(self.table, skipped).take(limit).collect()
-        } else {
-            self.table.rows().skip(skipped).take(limit).collect()
-        };
-        let page = self.empty_page(self.cursor.next(skipped + rows.len(), self.table.len(), None));
-        Ok((rows, page))
+    pub(super) fn new(
+        version: &'v Prepared,
+        type_name: &str,
+        asked: &'v RecordQuery,
+    ) -> Result<Self, ReadError> {
+        let (plan, table) = version.find(type_name)?;
+        refuse_partial(type_name, table.part(), "a list or a search")?;
+        Ok(Self { version, plan, table, asked })
     }
 
-    /// Finds the matches. Without another order, a record whose key was entered comes first.
-    fn find(&self) -> Result<(Vec<Row<'v>>, RecordPage), ReadError> {
-        let (RecordQuery { sort, after, limit, deadline, .. }, cursor) = (self.asked, &self.cursor);
+    /// Returns the page that was asked for. It ends early if its records take too much memory.
+    pub(super) fn page(&self) -> Result<RecordPage, ReadError> {
+        let (schema, plan) = (self.version.state.schema(), self.plan);
+        let select = fields(&self.asked.select)?;
+        let selection = Selection::new(schema, plan.index, &select)?;
+        let listing = self.listing()?;
+        let (mut records, mut keys) = (Vec::new(), Vec::new());
+        let (mut memory, mut bytes, mut lacks_memory) = (ANSWERS.charge(), 0, false);
+        for row in listing.rows.iter().take(self.asked.limit) {
+            let record = record_json(schema, &self.version.plans.printer, &plan.name, *row)?;
+            let key = plan.has_key().then(|| RecordKey::of(schema, &plan.name, &record).shown());
+            let record = if select.is_empty() { record } else { selection.apply(&record) };
+            bytes += record.get().len();
+            // The answer copies each record. Even the largest record must fit, or no page could get past it.
+            let needed = 2 * record.get().len() + key.as_ref().map_or(0, String::len);
+            if records.is_empty() {
+                memory.add(needed.min(ANSWERS.limit))?;
+            } else if bytes > PAGE_BYTES || memory.add(needed).is_err() {
+                lacks_memory = bytes <= PAGE_BYTES;
+                break;
+            }
+            records.push(record);
+            keys.extend(key);
+        }
+        Ok(RecordPage {
+            version: self.version.version(),
+            total: self.table.len(),
+            matches: listing.matches,
+            searched: listing.searched,
+            next: self.next(&listing, records.len())?.map(|next| next.to_string()),
+            index: listing.index,
+            key: schema.key_names(plan.index),
+            keys,
+            records,
+            warnings: Vec::new(),
+            is_repeatable: listing.matches.is_some() && !lacks_memory,
+            memory: Arc::new(memory),
+        })
+    }
+
+    /// Tells whether all records match, and no order was asked for.
+    pub(super) fn is_list(&self) -> bool {
+        self.asked.q.trim().is_empty() && !self.has_own_order()
+    }
+
+    /// Tells whether the search asks for an order, which is the innermost first if the records contain a value.
+    pub(super) fn has_own_order(&self) -> bool {
+        !self.asked.sort.is_empty() || self.asked.containing.is_some() || self.address().is_some()
+    }
+
+    /// Compiles the search. Without another order, a record whose key was entered comes first.
+    pub(super) fn compile(&self) -> Result<Compiled<'v>, ReadError> {
         let address = self.address();
         let containing = self.asked.containing.as_deref().or(address.as_deref());
         let (query, named) = match address {
@@ -86,32 +106,11 @@ impl<'v> Search<'v> {
             None => self.query()?,
         };
         let mut query = containing.into_iter().try_fold(query, Query::containing)?;
-        let first = named.filter(|_| sort.is_empty() && self.asked.containing.is_none());
-        if let Some(first) = first {
-            query = query.and(move |row| !is_same(first, row));
+        let named = named.filter(|_| self.asked.sort.is_empty() && self.asked.containing.is_none());
+        if let Some(named) = named {
+            query = query.and(move |row| !is_same(named, row));
         }
-        let mut rows = Vec::from_iter(first.filter(|_| after.is_none()));
-        let shown = cursor.skipped.saturating_add(limit.saturating_sub(rows.len()));
-        let must_finish = cursor.skipped > 0 || !sort.is_empty() || containing.is_some();
-        let deadline = if must_finish { *deadline + OVERTIME } else { *deadline };
-        let query = query.sort_by(&fields(sort)?)?.limit(shown).until(deadline);
-        let found = cursor.parts.clone().map_or_else(|| query.find(), |parts| query.scan(parts))?;
-        let end = cursor.parts.as_ref().map_or(usize::MAX, |parts| parts.end);
-        if must_finish && found.next_part.is_some_and(|next| next < end) {
-            return Err(ReadError::TooSlow { searched: found.searched, total: self.table.len() });
-        }
-        rows.extend(found.rows.iter().skip(cursor.skipped));
-        let is_complete = cursor.parts.is_none() && found.next_part.is_none();
-        let page = RecordPage {
-            matches: is_complete.then_some(found.matches + u64::from(first.is_some())),
-            searched: found.searched,
-            index: found
-                .index
-                .map(|index| index.name.clone())
-                .or(found.interval_index.map(|index| index.name().to_owned())),
-            ..self.empty_page(cursor.next(shown, found.matches, found.next_part))
-        };
-        Ok((rows, page))
+        Ok(Compiled { named, query: query.sort_by(&fields(&self.asked.sort)?)?.until(self.latest()) })
     }
 
     /// Returns the question for the records that contain an address, if the search is one and the type has ranges of them.
@@ -123,7 +122,8 @@ impl<'v> Search<'v> {
 
     /// Returns the record whose key is the text of the search.
     fn named(&self) -> Option<Row<'v>> {
-        self.table.get_bytes(&self.plan.key(self.asked.q.trim()).ok()?)
+        let text = Some(self.asked.q.trim()).filter(|text| !text.is_empty())?;
+        self.table.get_bytes(&self.plan.key(text).ok()?)
     }
 
     /// Compiles the text of the search. Also returns the record whose key it is, which matches whatever its texts are.
@@ -155,23 +155,6 @@ impl<'v> Search<'v> {
             }),
             named,
         ))
-    }
-
-    /// Returns a page without records, and with the counts of a search that matches all records.
-    fn empty_page(&self, next: Option<Cursor>) -> RecordPage {
-        let (schema, total) = (self.version.state.schema(), self.table.len());
-        RecordPage {
-            version: self.version.version(),
-            total,
-            matches: Some(total),
-            searched: total,
-            index: None,
-            key: schema.key_names(self.plan.index),
-            keys: Vec::new(),
-            records: Vec::new(),
-            next: next.map(|next| next.to_string()),
-            warnings: Vec::new(),
-        }
     }
 }
 

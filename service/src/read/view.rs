@@ -13,7 +13,8 @@ use super::answers::{RecordPage, SchemaAnswer};
 use super::older::Lease;
 use super::part::refuse_foreign;
 use super::prepared::{Prepared, TypePlan};
-use super::{ReadError, download, schema, search};
+use super::search::Search;
+use super::{LargeAnswer, ReadError, download, schema};
 
 /// The number of records of a batch that are loaded from memory together, before the first is printed.
 const KEYS_AT_ONCE: usize = 32;
@@ -172,14 +173,14 @@ impl View {
     /// Searches the records of a type on other threads.
     ///
     /// # Errors
-    /// [`ReadError::UnknownType`], [`ReadError::Filter`], [`ReadError::TooSlow`], [`ReadError::OnlyPart`], and [`ReadError::Invalid`] for a wrong [`RecordQuery::after`].
+    /// [`ReadError::UnknownType`], [`ReadError::Filter`], [`ReadError::TooSlow`], [`ReadError::NoMemory`], [`ReadError::OnlyPart`], and [`ReadError::Invalid`] for a wrong [`RecordQuery::after`].
     pub async fn records(&self, type_name: &str, query: RecordQuery) -> Result<RecordPage, ReadError> {
         let (view, type_name) = (self.clone(), type_name.to_owned());
-        blocking(move || search::page(&view.version, &type_name, &query)).await
+        blocking(move || Search::new(&view.version, &type_name, &query)?.page()).await
     }
 
     /// Returns all matches of a search as CSV, whatever page it names. Blocks the thread.
-    pub(crate) fn csv(&self, type_name: &str, query: RecordQuery) -> Result<Vec<u8>, ReadError> {
+    pub(crate) fn csv(&self, type_name: &str, query: &RecordQuery) -> Result<LargeAnswer, ReadError> {
         download::csv(&self.version, type_name, query)
     }
 

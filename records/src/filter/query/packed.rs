@@ -17,10 +17,14 @@ use rayon::prelude::*;
 
 use super::{CANDIDATES_PER_PART, Found, Query};
 use crate::filter::comparison::Comparison;
-use crate::filter::sort::{Place, compare_ties};
+use crate::filter::sort::first_word;
 
 /// The first field of a sort gets a column if at least one in so many rows of a part matches.
 const SORTED_SHARE: u64 = 8;
+/// The most bytes of its position that a match keeps. Matches that agree in these are unpacked again to be compared.
+const POSITION_BYTES: usize = 128;
+/// The most memory that a match takes, with the overhead of the allocator.
+pub(super) const MATCH_BYTES: usize = size_of::<Match<'_>>() + POSITION_BYTES + 16;
 
 /// One run of a query.
 struct Search<'q, 's> {
@@ -43,7 +47,8 @@ struct Columns {
 
 struct Match<'s> {
     beginning: u64,
-    places: Vec<Place<'static>>,
+    /// The start of its position.
+    position: Vec<u8>,
     row: Row<'s>,
 }
 
@@ -141,7 +146,7 @@ impl<'q, 's> Search<'q, 's> {
         self.add_rows(matches, selection.rows())
     }
 
-    /// Removes certain matches that are beyond the limit from a selection of `searched` rows, and returns their number.
+    /// Removes certain matches that will not be returned from a selection of `searched` rows, and returns their number.
     fn take_unreturned(
         &self,
         selection: &mut Selection<'s>,
@@ -151,7 +156,8 @@ impl<'q, 's> Search<'q, 's> {
         if self.query.limit == 0 {
             return selection.take_certain();
         }
-        match sort.zip(self.query.sort.may_begin_by(self.last.load(Relaxed))) {
+        let (first, last) = (first_word(&self.query.after), self.last.load(Relaxed));
+        match sort.zip(self.query.sort.may_begin_within(first, last)) {
             Some((columns, early)) if selection.count_certain() * SORTED_SHARE >= searched => {
                 selection.take_certain_unless(columns, early.for_column())
             }
@@ -175,15 +181,17 @@ impl<'q, 's> Search<'q, 's> {
         })
     }
 
-    /// Keeps a match, unless it is known to be beyond the limit.
+    /// Keeps a match, unless it belongs to an earlier page or is known to be beyond the limit.
     #[inline(never)]
     fn keep(&self, matches: &mut PackedMatches<'s>, row: Row<'s>, record: StructReader<'_>) {
-        let sort = &self.query.sort;
+        let Query { sort, table, after, .. } = self.query;
         let beginning = sort.beginning(record);
-        let is_after =
-            |dropped: &Match<'_>| dropped.beginning == beginning && sort.is_after(record, &dropped.places);
-        if beginning <= self.last.load(Relaxed) && !matches.dropped.as_ref().is_some_and(is_after) {
-            matches.kept.push(Match { beginning, places: sort.places(record), row });
+        if beginning > self.last.load(Relaxed) || !sort.is_after(table, row, record, after) {
+            return;
+        }
+        let position = sort.position(table, row, record, POSITION_BYTES);
+        if matches.dropped.as_ref().is_none_or(|dropped| position <= dropped.position) {
+            matches.kept.push(Match { beginning, position, row });
             self.shorten(matches);
         }
     }
@@ -218,7 +226,7 @@ impl<'q, 's> Search<'q, 's> {
     }
 
     fn order(&self, left: &Match<'s>, right: &Match<'s>) -> Ordering {
-        let by_fields = left.beginning.cmp(&right.beginning).then_with(|| left.places.cmp(&right.places));
-        by_fields.then_with(|| compare_ties(self.query.table, left.row, right.row))
+        let by_start = left.beginning.cmp(&right.beginning).then_with(|| left.position.cmp(&right.position));
+        by_start.then_with(|| self.query.sort.compare_rows(self.query.table, left.row, right.row))
     }
 }
