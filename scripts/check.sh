@@ -111,6 +111,7 @@ suite_services() {
 
 suite_pages() {
     needs chromium axe || return
+    is_short || needs releases versitygw || return
     programs
     trial "pages in Chromium" the_keyboard_leads --test page
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use hollowcast::Result;
+use hollowcast::advice::escaped;
 use hollowcast::internal::prelude::*;
 use hollowcast::schema::{FieldPath, Schema};
 use hollowcast::state::Row;
@@ -10,6 +11,8 @@ use hollowcast::tools::json::{FieldDifference, JsonPrinter};
 use serde::Serialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
+
+use crate::internal::describe::values::ValueChange;
 
 /// A changed field. An unset member of a union has no value.
 #[derive(Clone, Debug, Serialize)]
@@ -35,8 +38,9 @@ impl Field {
     /// Returns the change as lines of text. Of a list, only the elements that differ are shown.
     #[must_use]
     pub fn lines(&self) -> String {
-        let [from, to] = [&self.from, &self.to].map(|value| value.as_deref().map(RawValue::get));
-        crate::field_lines::lines(&self.field, from, to)
+        let mut lines = Vec::new();
+        ValueChange::each(self, |change| lines.push(format!("    {}\n", escaped(&change.to_string()))));
+        lines.concat()
     }
 }
 

@@ -8,7 +8,6 @@
 #[cfg(feature = "derive")]
 mod collection;
 pub mod export;
-mod field_lines;
 mod fields;
 pub mod filter;
 pub mod ingest;

@@ -49,7 +49,7 @@ pub(crate) struct Diff {
     from: Option<Operand>,
     /// The newer version [default: latest]
     to: Option<VersionName>,
-    /// Print only the number of added, removed and changed records of each type
+    /// Print only the number of added, removed and changed records of each type, and how many changed in each field
     #[arg(long)]
     summary: bool,
     /// Compare only this type
@@ -107,7 +107,7 @@ impl Diff {
             warn_of_changed_key(difference.name, [&older.state, &newer.state]);
         }
         if self.summary {
-            summarize(&differences, common.json)?;
+            summarize(&Differences::new(&older.state, &newer.state), &differences, common.json)?;
         } else {
             DiffPrinter::new(&older.state, &newer.state, common.json).print_all(&differences, self.limit)?;
         }
@@ -203,8 +203,16 @@ fn before_newest(entry: &LogEntry) -> Result<Version, NotFound> {
     Ok(before)
 }
 
-fn summarize(differences: &[Difference<'_>], as_json: bool) -> Result<()> {
-    if as_json { print_json(&summary_json(differences)) } else { print(summary_text(differences).as_bytes()) }
+fn summarize(records: &Differences<'_>, differences: &[Difference<'_>], as_json: bool) -> Result<()> {
+    let (mut json, mut lines) = (summary_json(differences), Vec::new());
+    for difference in differences {
+        let fields = records.field_counts(difference)?;
+        lines.push(summary_text(std::slice::from_ref(difference)));
+        lines
+            .extend(fields.iter().map(|(field, count)| format!("    {}: {count} changed\n", escaped(field))));
+        json[difference.name]["fields"] = json!(fields);
+    }
+    if as_json { print_json(&json) } else { print(lines.concat().as_bytes()) }
 }
 
 /// Returns the numbers of added, removed and changed records by type.

@@ -60,7 +60,7 @@ fn upsert_and_delete_keep_other_records() {
     let arguments = ["--upsert", upserts.to_str().unwrap(), "--delete", deletes.to_str().unwrap(), "--json"];
     assert_eq!(sandbox.run("publish", &arguments).json()["version"], 3);
     let counts = sandbox.run("diff", &["2", "3", "--summary", "--json"]).json();
-    assert_eq!(counts, json!({"Airport": {"added": 1, "removed": 1, "changed": 0}}));
+    assert_eq!(counts, json!({"Airport": {"added": 1, "removed": 1, "changed": 0, "fields": {}}}));
 }
 
 /// A missing column would empty that field in the changed records.
@@ -88,7 +88,7 @@ fn diff_prints_both_values_of_a_field() {
     assert_eq!(changed["key"], json!({"icao": "EDDF"}));
     assert_eq!(changed["fields"], json!([{"field": "name", "from": "Frankfurt", "to": "Frankfurt am Main"}]));
     let counts = sandbox.run("diff", &["2", "1", "--summary", "--json"]).json();
-    assert_eq!(counts, json!({"Airport": {"added": 1, "removed": 1, "changed": 1}}));
+    assert_eq!(counts, json!({"Airport": {"added": 1, "removed": 1, "changed": 1, "fields": {"name": 1}}}));
 }
 
 #[test]
@@ -323,7 +323,7 @@ fn compressed_files_can_be_published() {
     sandbox.run("publish", &[gzip.to_str().unwrap(), "--type", "Airport", "--key", "icao"]).succeeds();
     sandbox.run("publish", &[zstd.to_str().unwrap()]).succeeds();
     let counts = sandbox.run("diff", &["1", "2", "--summary", "--json"]).json();
-    assert_eq!(counts, json!({"Airport": {"added": 1, "removed": 1, "changed": 1}}));
+    assert_eq!(counts, json!({"Airport": {"added": 1, "removed": 1, "changed": 1, "fields": {"name": 1}}}));
     let cut = fs::read(&gzip).unwrap();
     let cut = sandbox.file("cut.csv.gz", &cut[..cut.len() - 9]);
     sandbox.run("publish", &[cut.to_str().unwrap()]).fails(3, &["cut.csv.gz"]);

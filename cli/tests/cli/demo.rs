@@ -120,6 +120,6 @@ mod slow {
             .get_output()
             .clone();
         let summary: serde_json::Value = serde_json::from_slice(&summary.stdout).unwrap();
-        assert_eq!(summary, serde_json::json!({"Airport": {"added": 34, "removed": 30, "changed": 132}}));
+        assert_eq!(["added", "removed", "changed"].map(|kind| &summary["Airport"][kind]), [34, 30, 132]);
     }
 }

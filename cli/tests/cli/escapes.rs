@@ -75,10 +75,10 @@ fn keys_of_dots_have_links_that_browsers_follow() {
     let mut found = Vec::new();
     for link in links {
         assert!(link.split('?').next().unwrap().split('/').all(|part| part != "." && part != ".."), "{link}");
-        let page = service.get(link);
+        let page = service.get(&link.replace("&amp;", "&"));
         let name = ["Assam", "Oolong", "Sencha"].into_iter().find(|name| page.contains(name)).unwrap();
         let json = page.split("View as JSON: <a href=\"").nth(1).unwrap().split('"').next().unwrap();
-        assert!(service.get(json).contains(name), "{json}");
+        assert!(service.get(&json.replace("&amp;", "&")).contains(name), "{json}");
         found.push(name);
     }
     found.sort_unstable();

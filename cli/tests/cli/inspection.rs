@@ -65,6 +65,8 @@ fn only_the_changed_elements_of_a_list_are_printed() {
     for shown in [sandbox.run("diff", &[]), sandbox.run("history", &["1", "--limit", "1"])] {
         assert_eq!(shown.stdout.lines().skip(1).map(str::trim).collect::<Vec<_>>(), expected);
     }
+    let summary = "Item: 0 added, 0 removed, 1 changed\n    cast: 1 changed\n    days: 1 changed\n    tags: 1 changed\n";
+    assert_eq!(sandbox.run("diff", &["--summary"]).stdout, summary);
 }
 
 #[test]

@@ -43,14 +43,15 @@ fn a_version_arrives_as_a_delta_with_its_origin_and_without_positions() {
     let stages = Stages::new();
     let tags = ["--tag=postgres.position=0/16B3748", "--tag=hollowcast.fed_by=postgres"];
     stages.staging.publish("2.csv", SECOND, &tags).succeeds();
-    let counts = json!({"Item": {"added": 1, "removed": 1, "changed": 1}});
+    let counts = json!({"Item": {"added": 1, "removed": 1, "changed": 1, "fields": {"price": 1}}});
     assert_eq!(stages.diff(&["--summary", "--json"]).json(), counts);
     assert_eq!(
         stages.diff(&["--json"]).lines()[0]["fields"],
         json!([{"field": "price", "from": 2, "to": 20}])
     );
     assert_eq!(stages.diff(&["--other-version=1"]).succeeds().stdout, "");
-    assert_eq!(stages.promote(&["--dry-run", "--json"]).json()["changes"], counts);
+    let changes = json!({"Item": {"added": 1, "removed": 1, "changed": 1}});
+    assert_eq!(stages.promote(&["--dry-run", "--json"]).json()["changes"], changes);
     assert_eq!(stages.production.versions(), [1]);
 
     assert!(stages.promote(&["--tag=ticket=7", "--json"]).succeeds().json()["bytes"]["delta"].is_u64());

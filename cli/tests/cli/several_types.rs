@@ -53,8 +53,11 @@ fn types_can_be_published_together_or_alone() {
     let report = publish(&sandbox, &["Movie=@movies.csv", "--json"]).succeeds().json();
     assert_eq!((&report["version"], &report["records"]), (&json!(2), &json!({"Movie": 2, "Actor": 2})));
     let counts = sandbox.run("diff", &["1", "2", "--summary", "--json"]).json();
-    let unchanged = json!({"added": 0, "removed": 0, "changed": 0});
-    assert_eq!(counts, json!({"Movie": {"added": 1, "removed": 1, "changed": 0}, "Actor": unchanged}));
+    let unchanged = json!({"added": 0, "removed": 0, "changed": 0, "fields": {}});
+    assert_eq!(
+        counts,
+        json!({"Movie": {"added": 1, "removed": 1, "changed": 0, "fields": {}}, "Actor": unchanged})
+    );
     let again = publish(&sandbox, &["--type", "Movie", "@movies.csv", "--json"]).succeeds().json();
     assert_eq!((&again["outcome"], &again["version"]), (&json!("unchanged"), &json!(2)));
 

@@ -1,6 +1,11 @@
 //! The pages of the read service in a real browser.
 
+mod comparisons;
+mod forms;
+mod outages;
+mod scene;
 mod site;
+mod versions;
 
 use anyhow::{Result, ensure};
 use hollowcast::{Operator, Version};
@@ -249,14 +254,17 @@ async fn wait_for_datasets(browser: &Browser, site: &Site) -> Result<()> {
 
 /// Opens a page, which must fit the screen, cause no complaint of the browser, and have no obstacle for people.
 async fn check(browser: &Browser, site: &Site, path: &str, width: u32) -> Result<()> {
-    browser.open(&site.url(path)).await?;
+    check_address(browser, &site.url(path), width).await
+}
+
+async fn check_address(browser: &Browser, path: &str, width: u32) -> Result<()> {
+    browser.open(path).await?;
     let shown = browser.run("return document.documentElement.scrollWidth").await?;
     ensure!(shown.as_u64() <= Some(width.into()), "{path} is {shown} pixels wide on a screen of {width}");
     let mut complaints = browser.complaints().await?;
     // The browser reports the status of the page itself.
-    complaints.retain(|complaint| {
-        !complaint.contains("Failed to load resource") || !complaint.contains(&site.url(path))
-    });
+    complaints
+        .retain(|complaint| !complaint.contains("Failed to load resource") || !complaint.contains(path));
     ensure!(complaints.is_empty(), "{path}: the browser complains: {complaints:#?}");
     let obstacles = browser.obstacles().await?;
     ensure!(obstacles.is_empty(), "{path}, {width} pixels wide: {obstacles:#?}");

@@ -46,22 +46,28 @@ impl Site {
         let airports = Airports::publish(&store.dataset("airports")?).await?;
         publish_attacks(&store.dataset("attacks")?, folder.path()).await?;
         publish_movies(store.dataset("movies")?, movies, folder.path()).await?;
-        let datasets = Datasets::start(Options {
-            sources: vec![Followed::All(store)],
-            state_directory: Some(folder.path().join("state")),
-            ..Options::default()
-        })?;
-        let configuration = ServeSettings::load(None)?;
-        let server = Server::bind((Ipv4Addr::LOCALHOST, 0).into()).await?;
-        let address = server.address();
-        let mut answers = JoinSet::new();
-        answers.spawn(async move {
-            let (metrics, shutdown) = (Metrics::new(), CancellationToken::new());
-            let ended = answer(server, datasets, &configuration, &metrics, shutdown).await;
-            ended.expect("the configuration is valid");
-        });
+        let (address, answers) = serve(Followed::All(store), &folder.path().join("state")).await?;
         Ok(Self { address, airports, _server: answers, _folder: folder })
     }
+}
+
+/// Starts a read service, which ends when its task is dropped.
+pub(crate) async fn serve(source: Followed, state: &Path) -> Result<(SocketAddr, JoinSet<()>)> {
+    let datasets = Datasets::start(Options {
+        sources: vec![source],
+        state_directory: Some(state.to_owned()),
+        ..Options::default()
+    })?;
+    let configuration = ServeSettings::load(None)?;
+    let server = Server::bind((Ipv4Addr::LOCALHOST, 0).into()).await?;
+    let address = server.address();
+    let mut answers = JoinSet::new();
+    answers.spawn(async move {
+        let (metrics, shutdown) = (Metrics::new(), CancellationToken::new());
+        let ended = answer(server, datasets, &configuration, &metrics, shutdown).await;
+        ended.expect("the configuration is valid");
+    });
+    Ok((address, answers))
 }
 
 /// Publishes releases of the airports.
@@ -101,19 +107,30 @@ impl Airports {
     }
 
     pub(crate) async fn publish_release(&mut self, release: usize) -> Result<()> {
-        let options = CycleOptions { message: format!("Release {release}"), ..CycleOptions::default() };
-        let (schema, files) = (&self.schema, &self.releases[release - 1..release]);
-        let airport = schema.find_type("Airport").expect("it was inferred");
-        let published = self.producer.cycle_with(options, |writer| {
-            let to = writer.type_index("Airport")?;
-            Ok(encode(files, schema, airport, Order::Any, &|_| (), |words| writer.add_words(to, words))?)
-        });
-        published.await?;
-        Ok(())
+        let files = &self.releases[release - 1..release];
+        publish(&mut self.producer, &self.schema, files, &format!("Release {release}")).await
     }
 }
 
-fn schema_of(type_name: &str, key: &str, files: &[Source]) -> Result<Schema> {
+/// Publishes files as the records of the schema's only type.
+pub(crate) async fn publish(
+    producer: &mut Producer,
+    schema: &Schema,
+    files: &[Source],
+    message: &str,
+) -> Result<()> {
+    let options = CycleOptions { message: message.to_owned(), ..CycleOptions::default() };
+    let name = &schema.types()[0].name;
+    let index = schema.find_type(name).expect("it was inferred");
+    let published = producer.cycle_with(options, |writer| {
+        let to = writer.type_index(name)?;
+        Ok(encode(files, schema, index, Order::Any, &|_| (), |words| writer.add_words(to, words))?)
+    });
+    published.await?;
+    Ok(())
+}
+
+pub(crate) fn schema_of(type_name: &str, key: &str, files: &[Source]) -> Result<Schema> {
     let (records, key) = (observe(files, &|_| ())?, [key.to_owned()]);
     Ok(infer(&Observed { type_name, key: &key, records: &records, files: &[] }, None)?.schema)
 }
@@ -141,13 +158,8 @@ async fn publish_attacks(dataset: &Dataset, folder: &Path) -> Result<()> {
     std::fs::write(&path, records.map(|record| record.to_string()).join("\n"))?;
     let files = [Source::open(&path, None)?];
     let schema = schema_of("Attack", "id", &files)?;
-    let attack = schema.find_type("Attack").expect("it was inferred");
     let mut producer = Producer::builder(dataset, schema.clone()).writer(SCRIPT).start().await?;
-    let published = producer.cycle(|writer| {
-        let to = writer.type_index("Attack")?;
-        Ok(encode(&files, &schema, attack, Order::Any, &|_| (), |words| writer.add_words(to, words))?)
-    });
-    published.await?;
+    publish(&mut producer, &schema, &files, "").await?;
     producer.stop().await;
     let consumer =
         Consumer::builder(dataset).memory(Memory::Heap).name(SCRIPT).host(RIGHT_TO_LEFT).start().await?;

@@ -130,6 +130,7 @@ pub(super) async fn schema(
 ) -> Result<Response, ApiError> {
     let dataset = datasets.find(&dataset)?;
     let view = dataset.at(dataset.resolve_optional(at.version).await?).await?;
+    view.measure().await;
     Ok(numbered(&view, Json(HeldSchema { schema: view.counted_schema()?, part: dataset.part() })))
 }
 

@@ -4,6 +4,8 @@ use std::fmt::Write;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
+use crate::read::answers::DatasetStatus;
+
 /// Everything but the characters that URLs never need to encode.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
@@ -24,6 +26,15 @@ impl Address {
     pub(super) fn new(segments: &[&str]) -> Self {
         let encoded = segments.iter().map(|segment| format!("/{}", utf8_percent_encode(segment, ENCODED)));
         Self { text: encoded.collect(), has_query: false }
+    }
+
+    /// Returns the first page of a dataset that a visitor may open. The list of versions needs the right to the history.
+    pub(super) fn home(dataset: &DatasetStatus, has_history: bool) -> Self {
+        let first_type = dataset.current.as_ref().and_then(|current| current.types.first());
+        match has_history {
+            true => Self::new(&[&dataset.name]),
+            false => Self::new(&[&dataset.name, first_type.map_or("schema", |summary| &summary.name)]),
+        }
     }
 
     /// Adds a parameter if it has a value.

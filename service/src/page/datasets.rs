@@ -6,9 +6,12 @@ use super::address::Address;
 use super::events;
 use super::frame::Frame;
 use super::words::{Clock, Units, bytes, number};
-use super::{counts, live, rollout};
+use super::{counts, holds, live, rollout, text};
 use crate::read::HeldPart;
 use crate::read::answers::{DatasetStatus, Event, HoldReason};
+
+/// Returns the first page of the dataset with a name.
+type Home<'a> = &'a dyn Fn(&str) -> Address;
 
 /// Shows all datasets and the newest events. `sources` are the URLs that the service follows, if the visitor may know them.
 pub(super) fn page(
@@ -16,15 +19,16 @@ pub(super) fn page(
     parts: &[HeldPart],
     events: &[(String, Event)],
     sources: &[String],
+    home: Home<'_>,
     clock: Clock,
 ) -> Markup {
     let live = live::of_all(datasets, clock);
     Frame { trail: Vec::new(), live, json: Some(Address::front()) }.around(html! {
         div {
             h1 { "Datasets" }
-            @if !datasets.is_empty() { p.answer { (answer(datasets)) } }
+            @if !datasets.is_empty() { p.answer { (answer(datasets, home)) } }
         }
-        @if datasets.is_empty() { (nothing(sources)) } @else { (table(datasets, clock)) }
+        @if datasets.is_empty() { (nothing(sources)) } @else { (table(datasets, home, clock)) }
         @for held in parts {
             p.soft { "Records and memory of " (held.dataset) " include only partition " (held.part) " of " (held.types.join(", ")) "." }
         }
@@ -33,11 +37,11 @@ pub(super) fn page(
 }
 
 /// Names the datasets that need a look, and says so if none does.
-fn answer(datasets: &[DatasetStatus]) -> Markup {
+fn answer(datasets: &[DatasetStatus], home: Home<'_>) -> Markup {
     let sentences: Vec<_> = datasets
         .iter()
         .filter_map(|dataset| {
-            let link = html! { a href=(Address::new(&[&dataset.name])) { (dataset.name) } };
+            let link = html! { a href=(home(&dataset.name)) { (dataset.name) } };
             let current = dataset.current.as_ref().map(|current| current.version);
             Some(match (&dataset.problem, &dataset.hold, &dataset.refusal) {
                 (Some(problem), ..) if problem.is_damaged => html! { (link) " is damaged in the store." },
@@ -48,9 +52,12 @@ fn answer(datasets: &[DatasetStatus]) -> Markup {
                     HoldReason::Halted => html! { "A rollout of " (link) " is halted." },
                     HoldReason::TakenBack => html! { "A rollout of " (link) " was aborted." },
                     HoldReason::Pinned | HoldReason::HeldBack => {
-                        html! { (link) " is held at version " (hold.version) "." }
+                        html! { (link) " is " (hold.reason.text()) " at version " (hold.version) "." }
                     }
                 },
+                _ if !dataset.other_holds.is_empty() => {
+                    html! { "Not all rings of " (link) " follow the newest version." }
+                }
                 (_, _, Some(_)) => html! { "The last publish of " (link) " was refused." },
                 _ => return None,
             })
@@ -70,7 +77,7 @@ fn all(datasets: usize) -> String {
     }
 }
 
-fn table(datasets: &[DatasetStatus], clock: Clock) -> Markup {
+fn table(datasets: &[DatasetStatus], home: Home<'_>, clock: Clock) -> Markup {
     html! {
         div.scroll tabindex="0" role="region" aria-label="Datasets" {
             table.fold.datasets {
@@ -83,17 +90,17 @@ fn table(datasets: &[DatasetStatus], clock: Clock) -> Markup {
                         th scope="col" { "Serving" }
                     }
                 }
-                tbody { @for dataset in datasets { (row(dataset, clock)) } }
+                tbody { @for dataset in datasets { (row(dataset, home, clock)) } }
             }
         }
     }
 }
 
-fn row(dataset: &DatasetStatus, clock: Clock) -> Markup {
+fn row(dataset: &DatasetStatus, home: Home<'_>, clock: Clock) -> Markup {
     let current = dataset.current.as_ref();
     html! {
         tr {
-            th scope="row" { a href=(Address::new(&[&dataset.name])) { (dataset.name) } }
+            th scope="row" { a href=(home(&dataset.name)) { (dataset.name) } }
             td.n { @if let Some(current) = current { (current.version) } }
             td.n { @if let Some(time) = current.and_then(|current| current.created_at) { (clock.age(time, Units::Short)) } }
             (counts::cells(current.and_then(counts::of_version)))
@@ -107,7 +114,9 @@ fn row(dataset: &DatasetStatus, clock: Clock) -> Markup {
 fn readers_get(dataset: &DatasetStatus, clock: Clock) -> Markup {
     let Some(current) = &dataset.current else {
         return match &dataset.problem {
-            Some(problem) => html! { span.tag.alert { "Nothing" } small.soft { (problem.message) } },
+            Some(problem) => {
+                html! { span.tag.alert { "Nothing" } small.soft { (text::message(&problem.message)) } }
+            }
             None => html! { "Nothing yet" },
         };
     };
@@ -121,7 +130,7 @@ fn readers_get(dataset: &DatasetStatus, clock: Clock) -> Markup {
             span.tag.(rollout::colour(holding)) { (rollout::headline(holding)) }
         } @else if let Some(hold) = &dataset.hold {
             span.tag.held {
-                "Held" @if dataset.newest > hold.version { ", version " (dataset.newest) " is waiting" }
+                (events::sentence(hold.reason.text())) @if dataset.newest > hold.version { ", version " (dataset.newest) " is waiting" }
             }
             @if !hold.why.is_empty() { small.soft { "“" bdi { (hold.why) } "”" } }
         } @else if let Some(refusal) = &dataset.refusal {
@@ -131,6 +140,9 @@ fn readers_get(dataset: &DatasetStatus, clock: Clock) -> Markup {
             "Version " (dataset.newest) " is pending"
         } @else {
             "Newest"
+        }
+        @for hold in &dataset.other_holds {
+            small { span.tag.held { bdi { (holds::headline(hold)) } } @if !hold.why.is_empty() { " “" bdi { (hold.why) } "”" } }
         }
     }
 }

@@ -6,7 +6,6 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::Response;
-use maud::html;
 
 use super::failure::Failure;
 use super::visit::Visit;
@@ -27,7 +26,7 @@ pub(super) async fn csv(visit: &Visit, view: &View) -> Result<Response, Failure>
         ReadError::Invalid(reason) => Failure::plain(
             StatusCode::BAD_REQUEST,
             "Download unavailable",
-            html! { (super::events::sentence(&reason)) },
+            super::text::message(&super::events::sentence(&reason)),
         ),
         error => visit.failure(&error),
     })?;

@@ -3,8 +3,8 @@
 use maud::{Markup, html};
 
 use super::words::{Units, duration};
-use super::{counts, refusal, rollout};
-use crate::read::answers::{Event, EventKind, Hold, VersionSummary};
+use super::{counts, holds, refusal, rollout};
+use crate::read::answers::{Event, EventKind, VersionSummary};
 
 /// Tells an event in one line.
 pub(super) fn told(event: &Event) -> Markup {
@@ -17,7 +17,7 @@ pub(super) fn told(event: &Event) -> Markup {
             let lasted = until.and_then(|until| until.0.duration_since(event.at.0).ok());
             html! {
                 span.held {
-                    (held(hold))
+                    (holds::headline(hold))
                     @if let Some(lasted) = lasted { " for " (duration(lasted, Units::Short)) }
                     @if !hold.why.is_empty() { ":" }
                 }
@@ -25,7 +25,7 @@ pub(super) fn told(event: &Event) -> Markup {
             }
         }
         EventKind::Released { ring, version, .. } => html! {
-            span.held { "Released" } @if !ring.is_empty() { " ring " bdi { (ring) } } " to version " (version)
+            span.held { "Unpinned" } @if !ring.is_empty() { " ring " bdi { (ring) } } ", on to version " (version)
         },
         EventKind::Rollout(step) => html! {
             span.(rollout::colour(step)) { (rollout::headline(step)) @if !step.why.is_empty() { ":" } }
@@ -43,15 +43,6 @@ pub(super) fn author(event: &Event) -> &str {
         EventKind::Released { by, .. } => by,
         EventKind::Rollout(step) => &step.by,
         EventKind::Refused(refusal) => &refusal.writer,
-    }
-}
-
-/// Says who is held and where, such as "Held at version 13".
-fn held(hold: &Hold) -> String {
-    match (&*hold.ring, hold.is_held_back) {
-        ("", false) => format!("Held at version {}", hold.version),
-        ("", true) => format!("Held back, consumers stay at version {}", hold.version),
-        (ring, _) => format!("Ring {ring} held at version {}", hold.version),
     }
 }
 

@@ -8,9 +8,9 @@ use maud::{Markup, html};
 
 use super::address::Address;
 use super::frame::Frame;
-use super::json;
 use super::subject::{Page, Subject, Tab};
 use super::table::link;
+use super::text::{self, message};
 use crate::read::ReadError;
 
 /// A page that tells an error, with its status.
@@ -42,11 +42,11 @@ impl Failure {
             } @else if near.is_empty() {
                 p { a href=(subject.address(&[type_name]).with("q", Some(key))) { "Find records that contain it" } }
             } @else {
-                p.near { span.soft { "Nearby keys:" } @for key in near { " " (link(subject, type_name, key)) } }
+                p.near { span.soft { "Nearby keys:" } @for key in near { " " (link(&subject.record(type_name, key), key)) } }
             }
         };
-        let heading = html! { span.key { bdi { (json::start(key, 200)) } } };
-        let answer = match (subject.has_history_of(type_name), subject.version) {
+        let heading = html! { span.key { bdi { (text::cut(key, 200)) } } };
+        let answer = match (subject.has_history_of(type_name), subject.other_version()) {
             (true, _) => "Not in any retained version.",
             (false, Some(_)) => "Not in this version.",
             (false, None) => "Not in the current version.",
@@ -59,7 +59,7 @@ impl Failure {
         Self::told(subject, error, Told { help, ..tell(subject, error) })
     }
 
-    /// A page that lets the visitor correct a search.
+    /// A page that lets the visitor correct a form.
     pub(super) fn mistake(page: Markup) -> Self {
         Self { status: StatusCode::BAD_REQUEST, retry_after: None, page }
     }
@@ -75,10 +75,7 @@ impl Failure {
     }
 
     fn told(subject: &Subject, error: &ReadError, told: Told) -> Self {
-        // The tabs must not lead to a version that the visitor may not see.
-        let version = subject.version.filter(|_| subject.has_history);
-        let (dataset, part) = (subject.dataset.clone(), subject.part.clone());
-        let page = Subject { dataset, part, version, ..*subject }.render(Page {
+        let page = subject.render(Page {
             tab: Tab::None,
             trail: Vec::new(),
             heading: told.heading,
@@ -107,7 +104,7 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
     match error {
         ReadError::NotLoaded { .. } => first_start(subject),
         ReadError::UnknownVersion { version, oldest, newest, .. } => {
-            let versions = Address::new(&[&subject.dataset.name]);
+            let versions = subject.home();
             let answer = match version < oldest {
                 true => {
                     html! { "Retention has deleted it. Versions " (oldest) " to " (newest) " are available." }
@@ -121,7 +118,7 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
             )
         }
         ReadError::NoVersionAtTime(reason) => {
-            told("No version at that time", html! { (super::events::sentence(reason)) }, none)
+            told("No version at that time", message(&super::events::sentence(reason)), none)
         }
         ReadError::TooManyVersions => {
             let answer =
@@ -130,11 +127,15 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
         }
         ReadError::Unavailable(reason) => {
             let answer = html! { "This page needs data that only the store has." (still) };
-            told("The store is not responding", answer, html! { pre tabindex="0" { (reason) } (again(10)) })
+            told(
+                "The store is not responding",
+                answer,
+                html! { pre tabindex="0" { (message(reason)) } (again(10)) },
+            )
         }
         ReadError::Damaged(reason) => {
             let help = html! {
-                pre tabindex="0" { (reason) }
+                pre tabindex="0" { (message(reason)) }
                 p { "To see what is missing: " code { "hollowcast verify " (subject.dataset.url) } }
             };
             told("Damaged data", html! { "This page cannot be shown." (still) }, help)
@@ -156,11 +157,12 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
             none,
         ),
         ReadError::OnlyPart(reason) => {
-            told("This instance serves only one partition", html! { (super::events::sentence(reason)) }, none)
+            told("This instance serves only one partition", message(&super::events::sentence(reason)), none)
         }
         ReadError::TooSlow { .. } => told("The search timed out", html! { (error) }, none),
+        ReadError::TooLarge { .. } => told("The answer is too large", html! { (error) }, none),
         ReadError::NoMemory => told("The service is busy", html! { (error) }, none),
-        error => told("Invalid request", html! { bdi { (error) } }, none),
+        error => told("Invalid request", message(&error.to_string()), none),
     }
 }
 
@@ -174,7 +176,7 @@ fn first_start(subject: &Subject) -> Told {
     let (answer, help) = match &dataset.problem {
         Some(problem) => (
             html! { "The first version cannot be loaded." },
-            html! { pre tabindex="0" { (problem.message) } },
+            html! { pre tabindex="0" { (message(&problem.message)) } },
         ),
         None if dataset.newest > 0 => (
             html! { "Version " (dataset.newest) " is being fetched. Until then, lookups return status 503." },

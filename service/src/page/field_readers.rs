@@ -12,7 +12,7 @@ pub(super) fn section(found: &Result<FieldReaders, String>) -> Markup {
             h2 { "Field usage" }
             @match found {
                 Ok(found) => { (readers(found)) }
-                Err(reason) => { p.soft { "Unknown: " bdi { (reason) } } }
+                Err(reason) => { p.soft { "Unknown: " (super::text::message(reason)) } }
             }
         }
     }

@@ -4,7 +4,7 @@ use hollowcast_runtime::status::{Diagnosis, Severity};
 use maud::{Markup, html};
 
 use super::events::sentence;
-use super::{json, refusal};
+use super::{json, refusal, text};
 use crate::read::answers::Refusal;
 
 pub(super) fn notices(found: &Diagnosis, last_refusal: Option<&Refusal>) -> Markup {
@@ -18,21 +18,21 @@ pub(super) fn notices(found: &Diagnosis, last_refusal: Option<&Refusal>) -> Mark
             div.notice.(colour(finding.severity)) data-finding=(finding.kind) {
                 @match last_refusal.filter(|_| finding.kind == "refused") {
                     Some(refused) => { (refusal::notice(refused)) }
-                    None => { p { bdi { (sentence(&json::start(&finding.message, 1000))) } } }
+                    None => { p { (text::message(&sentence(&json::start(&finding.message, 1000)))) } }
                 }
                 p { "Next: " code { (finding.next) } }
             }
         }
         @for note in &found.notes {
             div.notice.held data-note=(note.kind) {
-                p { "Note: " bdi { (json::start(&note.message, 1000)) } }
+                p { "Note: " (text::message(&json::start(&note.message, 1000))) }
                 p { "Next: " code { (note.next) } }
             }
         }
         @if !found.unchecked.is_empty() {
             div.unchecked {
                 @for each in &found.unchecked {
-                    small.alert[each.failed] { "Not checked: " (each.what) " (" bdi { (each.reason) } ")" }
+                    small.alert[each.failed] { "Not checked: " (text::message(each.what)) " (" (text::message(&each.reason)) ")" }
                 }
             }
         }

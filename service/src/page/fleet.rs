@@ -49,6 +49,9 @@ fn table(subject: &Subject, fleet: &Readers) -> Markup {
                     ": " span.soft { (count(*readers as u64, "consumer")) }
                 }
             }
+            @if fleet.versions.len() > VERSIONS {
+                li { a href=(address(subject).json()) { (count((fleet.versions.len() - VERSIONS) as u64, "older version")) } }
+            }
         }
         div.scroll tabindex="0" role="region" aria-label="Consumers" {
             table.fold.fleet {
@@ -80,7 +83,7 @@ fn row(member: &Reader, is_signed: bool) -> Markup {
             td {
                 @if let Some(stuck) = member.stuck { span.tag.alert { (sentence(stuck)) } " " }
                 @if member.version != member.target { "Target is version " (member.target) }
-                @if let Some(error) = &member.last_error { small { bdi { (error) } } }
+                @if let Some(error) = &member.last_error { small { (super::text::message(error)) } }
                 @match member.checks_signatures {
                     Some(true) => { small { "Checks signatures" } }
                     Some(false) if is_signed => { small { strong { "Does not check signatures" } } }

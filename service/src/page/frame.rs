@@ -38,7 +38,7 @@ impl Frame {
                     a.skip.unseen href="#main" { "Skip to content" }
                     header.bar { (self.breadcrumbs()) (self.live) }
                     main id="main" tabindex="-1" { (content) }
-                    footer {
+                    footer id="json" {
                         @if let Some(address) = &self.json {
                             @let json = address.json();
                             "View as JSON: " a href=(json) { code { "GET " (json) } }

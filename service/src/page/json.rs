@@ -7,14 +7,15 @@ use maud::{Markup, html};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
+use super::text;
 use super::words::bytes;
 
 /// Longer texts are cut on the page of a record. The JSON has all of them.
-const LONGEST_TEXT: usize = 4_000;
+pub(super) const LONGEST_TEXT: usize = 4_000;
 /// Longer texts are cut in one line.
 const LONGEST_LINE: usize = 120;
-/// Deeper values are shown as JSON.
-const DEEPEST: usize = 3;
+/// Deeper values are shown as JSON, because a field with any JSON could exhaust the stack.
+const DEEPEST: usize = 32;
 
 /// A value, parsed one level deep.
 pub(super) enum Json<'a> {
@@ -59,8 +60,8 @@ impl<'a> Json<'a> {
 pub(super) fn short(value: &RawValue) -> Markup {
     match Json::parse(value) {
         Json::Null => none("null"),
-        Json::Text(text) if text.is_empty() => none("empty"),
-        _ => html! { (start(&line(value), LONGEST_LINE)) },
+        Json::List(items) if items.is_empty() => none("none"),
+        _ => text::cut(&line(value), LONGEST_LINE),
     }
 }
 
@@ -89,7 +90,7 @@ fn nested(value: &RawValue, depth: usize) -> Markup {
         Json::Literal(text) => html! { (text) },
         Json::Text(text) => long_text(&text),
         Json::List(items) if items.is_empty() => none("none"),
-        _ if depth == DEEPEST => html! { code { (start(value.get(), LONGEST_TEXT)) } },
+        _ if depth == DEEPEST => html! { code { (long_text(value.get())) } },
         Json::List(items) => list(&items, depth + 1),
         Json::Object(fields) => html! {
             dl.inner {
@@ -100,11 +101,10 @@ fn nested(value: &RawValue, depth: usize) -> Markup {
 }
 
 fn long_text(text: &str) -> Markup {
-    let shown = start(text, LONGEST_TEXT);
+    let is_cut = text.chars().nth(LONGEST_TEXT).is_some();
     html! {
-        @if text.is_empty() { (none("empty")) }
-        span.text { (shown) }
-        @if matches!(shown, Cow::Owned(_)) { " " span.none { (bytes(text.len() as u64)) " in all" } }
+        span.text { (text::cut(text, LONGEST_TEXT)) }
+        @if is_cut { " " a.none href="#json" { (bytes(text.len() as u64)) " in all, which the JSON has" } }
     }
 }
 

@@ -18,7 +18,9 @@ mod failure;
 mod field_readers;
 mod findings;
 mod fleet;
+mod former;
 mod frame;
+mod holds;
 mod json;
 mod live;
 mod part;
@@ -31,6 +33,7 @@ mod schema;
 mod served;
 mod subject;
 mod table;
+mod text;
 mod timeline;
 mod undo;
 mod visit;
@@ -45,12 +48,13 @@ use std::time::{Duration, Instant};
 use axum::Router;
 use axum::extract::Query;
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS};
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::{HeaderValue, StatusCode, Uri};
 use axum::middleware::map_response;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use maud::{Markup, html};
 
+use self::difference::Comparison;
 use self::failure::Failure;
 use self::records::Search;
 use self::visit::{Format, Parameters, Visit};
@@ -84,9 +88,7 @@ pub fn router(datasets: Datasets) -> Router {
         .route("/{dataset}/diff/{from}/{to}", get(difference))
         .route("/{dataset}/{type}", get(records))
         .route("/{dataset}/{type}/{key}", get(record))
-        .fallback(async || {
-            Failure::plain(StatusCode::NOT_FOUND, "Not found", html! { "There is no page at this address." })
-        })
+        .fallback(elsewhere)
         .with_state(Guarded::new(datasets))
         .merge(assets::router())
         .layer(map_response(protect))
@@ -101,22 +103,53 @@ async fn protect(mut response: Response) -> Response {
     response
 }
 
+/// Leads from an address that ends in a slash to its page.
+async fn elsewhere(address: Uri) -> Result<Redirect, Failure> {
+    let path = address.path().trim_end_matches('/');
+    // Browsers take an address that begins with two slashes or backslashes for that of another host.
+    let is_page = !path.is_empty() && !["//", "/\\", "/api/"].iter().any(|start| path.starts_with(start));
+    if path == address.path() || !is_page {
+        return Err(Failure::plain(
+            StatusCode::NOT_FOUND,
+            "Not found",
+            html! { "There is no page at this address." },
+        ));
+    }
+    Ok(Redirect::to(&address.query().map_or_else(|| path.to_owned(), |query| format!("{path}?{query}"))))
+}
+
 async fn front(datasets: Visible, Query(parameters): Query<Parameters>) -> Markup {
     let clock = Clock::now();
     let statuses = datasets.statuses();
     match parameters.live {
         Some(seen) => live::all_parts(&statuses, seen, clock),
         None => {
-            datasets::page(&statuses, &datasets.parts(), &datasets.events(12), &datasets.sources(), clock)
+            let home = |name: &str| visit::home(&datasets, name);
+            datasets::page(
+                &statuses,
+                &datasets.parts(),
+                &datasets.events(12),
+                &datasets.sources(),
+                &home,
+                clock,
+            )
         }
     }
 }
 
-async fn versions(visit: Visit) -> Answer {
-    let Visit { subject, parameters, .. } = &visit;
-    if let Some(seen) = parameters.live {
-        return Ok(live::dataset_parts(&subject.dataset, seen, subject.clock));
+async fn versions(mut visit: Visit) -> Answer {
+    if let Some(opened) = visit.parameters.live {
+        return Ok(live::dataset_parts(
+            &visit.subject.dataset,
+            opened,
+            visit.parameters.seen,
+            visit.subject.clock,
+        ));
     }
+    if visit.parameters.version.is_some() {
+        visit.view().await?;
+    }
+    let Visit { subject, parameters, .. } = &visit;
     let followed = visit.with_history()?;
     // Without a version, the page is an error that must not wait for the store.
     let found =
@@ -130,8 +163,9 @@ async fn versions(visit: Visit) -> Answer {
     Ok(timeline::page(subject, &timeline, &found, &signers, &rules, &marks, parameters.before))
 }
 
-async fn schema(visit: Visit) -> Result<Response, Failure> {
+async fn schema(mut visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
+    view.measure().await;
     let schema = view.counted_schema().map_err(|error| visit.failure(&error))?;
     // Only visitors who may see the fleet learn its programs.
     let readers = match visit.dataset.with_history() {
@@ -149,30 +183,48 @@ async fn fleet(visit: Visit) -> Answer {
 /// The form of a comparison cannot put its fields into a path.
 async fn choose_difference(visit: Visit) -> Result<Redirect, Failure> {
     visit.with_history()?;
-    let Parameters { from, to, .. } = visit.parameters;
-    let newest = visit.subject.dataset.newest;
-    let to = to.unwrap_or(newest);
-    let address = visit.subject.comparison(from.unwrap_or(to.saturating_sub(1)), to);
-    Ok(Redirect::to(address.as_ref()))
+    let Visit { subject, parameters, .. } = &visit;
+    let chosen =
+        tokio::try_join!(visit.number(parameters.from.as_deref()), visit.number(parameters.to.as_deref()));
+    let (from, to) = match chosen {
+        Ok((None, None)) => subject.usual_comparison(),
+        Ok((from, to)) => {
+            let to = to.unwrap_or(subject.dataset.newest);
+            (from.unwrap_or(to.saturating_sub(1)), to)
+        }
+        Err(error @ (ReadError::Invalid(_) | ReadError::NoVersionAtTime(_))) => {
+            return Err(Failure::mistake(difference::mistake(subject, parameters, &error)));
+        }
+        Err(error) => return Err(visit.failure(&error)),
+    };
+    Ok(Redirect::to(subject.comparison(from, to).as_ref()))
 }
 
-async fn difference(visit: Visit) -> Answer {
+async fn difference(mut visit: Visit) -> Answer {
     let (Visit { subject, parameters, names, .. }, followed) = (&visit, visit.with_history()?);
-    let limit = parameters.limit.unwrap_or(difference::LIMIT).min(difference::MOST);
-    let only = parameters.only.as_deref();
-    let difference = followed.difference(names.from, names.to, limit, only).await;
+    let excerpt = difference::excerpt(parameters);
+    let difference = followed.excerpt(names.from, names.to, excerpt.clone()).await;
     let difference = difference.map_err(|error| match error {
         ReadError::OnlyPart(_) => {
             Failure::with_help(subject, &error, part::comparisons(subject, names.from, names.to))
+        }
+        ReadError::UnknownVersion { .. } => {
+            let form = difference::choice(subject, &names.from.to_string(), &names.to.to_string());
+            Failure::with_help(subject, &error, form)
         }
         error => visit.failure(&error),
     })?;
     let timeline = followed.timeline(Some(names.to + LATER_VERSIONS), LATER_VERSIONS as usize).await;
     let timeline = timeline.map_err(|error| visit.failure(&error))?;
-    Ok(difference::page(subject, &difference, &timeline, only))
+    let skipped = parameters.after.as_ref().and_then(|after| after.parse().ok()).unwrap_or(0);
+    // The tabs count and open the records of the second version, which is in memory now.
+    visit.parameters.version = Some(difference.to);
+    visit.view().await?;
+    Ok(Comparison { subject: &visit.subject, difference: &difference, excerpt: &excerpt, skipped }
+        .page(&timeline))
 }
 
-async fn records(visit: Visit) -> Result<Response, Failure> {
+async fn records(mut visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
     let Visit { subject, parameters, names, .. } = &visit;
     if parameters.format == Some(Format::Csv) {
@@ -181,7 +233,8 @@ async fn records(visit: Visit) -> Result<Response, Failure> {
     if subject.is_partial(&names.type_name) {
         return Ok(match parameters.q.trim() {
             "" => numbered(&view, part::lookup(subject, &names.type_name)),
-            key => Redirect::to(subject.record(&names.type_name, key).as_ref()).into_response(),
+            key => Redirect::to(subject.record_in(subject.other_version(), &names.type_name, key).as_ref())
+                .into_response(),
         });
     }
     let query = RecordQuery {
@@ -204,6 +257,11 @@ async fn records(visit: Visit) -> Result<Response, Failure> {
         containing: parameters.containing.as_deref(),
         takes_addresses: view.takes_addresses(&names.type_name),
         examples: examples.unwrap_or_default(),
+        sort_names: view.sort_names(&names.type_name),
+        former: match &found {
+            Ok(found) => former::notice(&visit, &view, found).await,
+            Err(_) => html! {},
+        },
         warnings: if found.is_ok() {
             view.warnings(&names.type_name, &query.q, parameters.containing.as_deref())
         } else {
@@ -217,7 +275,7 @@ async fn records(visit: Visit) -> Result<Response, Failure> {
     }
 }
 
-async fn record(visit: Visit) -> Result<Response, Failure> {
+async fn record(mut visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
     let Visit { subject, parameters, names, .. } = &visit;
     let content = view.record(&names.type_name, &names.key).map_err(|error| visit.failure(&error))?;
@@ -232,12 +290,16 @@ async fn record(visit: Visit) -> Result<Response, Failure> {
             Err(ReadError::UnknownKey { type_name: names.type_name.clone(), key: names.key.clone() })
         }
     };
-    let history = match history {
+    let (history, history_error) = match history {
         Err(ReadError::UnknownKey { .. }) => {
             let near = keys_near(&view, &names.type_name, &names.key).await;
             return Err(Failure::unknown_key(subject, &names.type_name, &names.key, &near));
         }
-        history => history.map_err(|error| visit.failure(&error))?,
+        // The values are in memory, whatever the store answers.
+        Err(error) if content.is_some() => {
+            (RecordHistory { changes: Vec::new(), oldest: view.version(), is_complete: false }, Some(error))
+        }
+        history => (history.map_err(|error| visit.failure(&error))?, None),
     };
     let record = record::Record {
         type_name: &names.type_name,
@@ -245,6 +307,7 @@ async fn record(visit: Visit) -> Result<Response, Failure> {
         version: view.version(),
         content: content.as_deref(),
         history: &history,
+        history_error: history_error.as_ref(),
     };
     let (entry, consumers) = if subject.has_history {
         let followed = visit.with_history()?;

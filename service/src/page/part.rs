@@ -27,7 +27,7 @@ pub(super) fn lookup(subject: &Subject, type_name: &str) -> Markup {
         content: html! {
             form.search role="search" action=(Address::new(&[&subject.dataset.name, type_name])) {
                 div.line {
-                    @if let Some(version) = subject.version { input type="hidden" name="version" value=(version); }
+                    @if let Some(version) = subject.other_version() { input type="hidden" name="version" value=(version); }
                     input type="search" name="q" aria-label={ "Key of " (type_name) } autocapitalize="off" autocomplete="off" spellcheck="false";
                     button { "Look up" }
                 }

@@ -3,14 +3,16 @@
 use maud::{Markup, html};
 use serde_json::value::RawValue;
 
-use super::change::Difference;
-use super::events;
+use super::change::{self, Extent};
 use super::json::{self, Json};
 use super::subject::{Page, Subject, Tab};
+use super::words::count;
+use super::{difference, events, text};
+use crate::read::ReadError;
 use crate::read::answers::{Change, RecordChange, RecordHistory};
 
-/// More differences within one change are left to the JSON.
-const MOST_DIFFERENCES: usize = 20;
+/// The number of changed fields that the first sentence names.
+const NAMED_FIELDS: usize = 5;
 
 /// A record of a version, with its changes in all kept versions.
 pub(super) struct Record<'a> {
@@ -21,6 +23,8 @@ pub(super) struct Record<'a> {
     /// The content in this version; `None` if it has no such record.
     pub(super) content: Option<&'a RawValue>,
     pub(super) history: &'a RecordHistory,
+    /// Why the history could not be read.
+    pub(super) history_error: Option<&'a ReadError>,
 }
 
 impl Record<'_> {
@@ -30,11 +34,15 @@ impl Record<'_> {
         let search = || subject.address(&[self.type_name]).with("q", Some(self.key));
         let last = self.removal().and_then(|(change, record)| Some((change.version.checked_sub(1)?, record)));
         let shown = self.content.map(|content| (self.version, content)).or(last);
+        let name = match self.key.trim() {
+            "" => format!("{:?}", self.key),
+            _ => json::start(self.key, 60).into_owned(),
+        };
         subject.render(Page {
             tab: Tab::Type(self.type_name),
             trail: vec![
                 (self.type_name.to_owned(), subject.address(&[self.type_name])),
-                (json::start(self.key, 60).into_owned(), address.clone()),
+                (name, address.clone()),
             ],
             heading: self.heading(shown.map(|(_, content)| content)),
             answer: self.answer(subject),
@@ -74,7 +82,7 @@ impl Record<'_> {
             _ => None,
         });
         html! {
-            span.key { bdi { (json::start(self.key, 200)) } }
+            span.key { bdi { (text::cut(self.key, 200)) } }
             @if let Some(name) = name { " " bdi { (json::start(&name, 100)) } }
         }
     }
@@ -92,7 +100,11 @@ impl Record<'_> {
         html! {
             @if let Some(last) = last && let Change::Changed { fields } = &last.change {
                 "Last changed " (when(last)) " in version " (last.version) ": "
-                (fields.iter().take(5).map(|field| field.field.as_str()).collect::<Vec<_>>().join(", ")) ". "
+                (fields.iter().take(NAMED_FIELDS).map(|field| field.field.as_str()).collect::<Vec<_>>().join(", "))
+                @if fields.len() > NAMED_FIELDS {
+                    " and " a href=(self.changes_in(subject, last.version)) { (count((fields.len() - NAMED_FIELDS) as u64, "more field")) }
+                }
+                ". "
             }
             @match first {
                 Some(RecordChange { change: Change::Oldest { .. }, version, .. }) => {
@@ -152,8 +164,11 @@ impl Record<'_> {
         html! {
             section {
                 h2 { "History" }
-                ol.story { @for change in changes { (chapter(subject, change)) } }
-                @if !self.history.is_complete {
+                ol.story { @for change in changes { (self.chapter(subject, change)) } }
+                @if let Some(error) = self.history_error {
+                    p.soft { "The history cannot be read from the store. " a href="" { "Try again" } }
+                    details { summary { "Details" } small { (text::message(&error.to_string())) } }
+                } @else if !self.history.is_complete {
                     p.soft {
                         "Older versions have not been searched yet. "
                         a href=(address.clone().with("history", Some("all"))) { "Search all" }
@@ -162,42 +177,51 @@ impl Record<'_> {
             }
         }
     }
-}
 
-fn chapter(subject: &Subject, change: &RecordChange) -> Markup {
-    let version = html! { "Version " (change.version) };
-    let why = [events::sentence(&change.message), change.writer.clone()];
-    let why: Vec<_> = why.into_iter().filter(|text| !text.is_empty()).collect();
-    html! {
-        li {
-            p {
-                @match subject.changes_of(change.version).filter(|_| !matches!(change.change, Change::Oldest { .. })) {
-                    Some(address) => { a href=(address) { (version) } }
-                    None => { (version) }
+    /// Returns the address of all changes that a version made in this record.
+    fn changes_in(&self, subject: &Subject, version: u64) -> super::address::Address {
+        difference::of_record(
+            subject.comparison(version.saturating_sub(1), version),
+            self.type_name,
+            self.key,
+        )
+    }
+
+    fn chapter(&self, subject: &Subject, change: &RecordChange) -> Markup {
+        let version = html! { "Version " (change.version) };
+        let why = [events::sentence(&change.message), change.writer.clone()];
+        let why: Vec<_> = why.into_iter().filter(|text| !text.is_empty()).collect();
+        let has_values = change.version != self.version && !matches!(change.change, Change::Removed { .. });
+        html! {
+            li {
+                p {
+                    @match subject.changes_of(change.version).filter(|_| !matches!(change.change, Change::Oldest { .. })) {
+                        Some(address) => { a href=(address) { (version) } }
+                        None => { (version) }
+                    }
+                    " " span.soft { (subject.clock.date(change.at)) }
+                    @if has_values {
+                        " " a.soft href=(subject.record_in(Some(change.version), self.type_name, self.key))
+                            aria-label={ "Values in version " (change.version) } { "Values" }
+                    }
                 }
-                " " span.soft { (subject.clock.date(change.at)) }
+                (told(&change.change, &Extent::brief(self.changes_in(subject, change.version))))
+                small { bdi { (why.join(", ")) } }
             }
-            (told(&change.change))
-            small { bdi { (why.join(", ")) } }
         }
     }
 }
 
-fn told(change: &Change) -> Markup {
+fn told(change: &Change, extent: &Extent) -> Markup {
     match change {
         Change::Added { .. } => html! { p.added { "Added" } },
         Change::Removed { .. } => html! { p.removed { "Removed" } },
         Change::Oldest { .. } => html! { p { "Already present in the oldest retained version" } },
         Change::Changed { fields } => {
-            let differences: Vec<_> = fields.iter().flat_map(Difference::within).collect();
+            let (changes, more) = extent.changes(fields);
             html! {
-                dl {
-                    @for difference in differences.iter().take(MOST_DIFFERENCES) {
-                        dt { (difference.path.join(" › ")) }
-                        dd { (difference.in_line()) }
-                    }
-                }
-                @if differences.len() > MOST_DIFFERENCES { p.soft { "and " (differences.len() - MOST_DIFFERENCES) " more" } }
+                dl { @for change in &changes { dt { (change::place(change)) } dd { (extent.in_line(change)) } } }
+                @if more > 0 { p { a href=(extent.rest) { (count(more, "more change")) } } }
             }
         }
     }

@@ -4,10 +4,10 @@ use hollowcast_records::filter::{Condition, FilterError};
 use maud::{Markup, html};
 
 use super::address::Address;
-use super::json;
 use super::subject::{Page, Subject, Tab};
 use super::table::{RecordTable, Sorting};
 use super::words::{count, number};
+use super::{json, text};
 use crate::read::answers::RecordPage;
 use crate::read::{DOWNLOAD_RECORDS, RecordQuery};
 
@@ -24,6 +24,10 @@ pub(super) struct Search<'a> {
     /// Filters on the fields of this type.
     pub(super) examples: Vec<Condition>,
     pub(super) warnings: Vec<String>,
+    /// The columns that have another name in the parameter `sort`.
+    pub(super) sort_names: Vec<(&'a str, &'a str)>,
+    /// What the history knows about a record whose key is the text of the search.
+    pub(super) former: Markup,
 }
 
 impl Search<'_> {
@@ -33,10 +37,12 @@ impl Search<'_> {
         let address = self.address(q, sort);
         let keys = found.keys.iter().map(|key| Some(key.as_str())).chain(std::iter::repeat(None));
         let rows = keys.zip(found.records.iter().map(|record| &**record)).collect();
-        let sorting = Some(Sorting { address: self.address(q, ""), current: sort });
-        let table = RecordTable { type_name: self.type_name, key: &found.key, rows, sorting };
+        let sorting = Some(Sorting { address: self.address(q, ""), current: sort, names: &self.sort_names });
+        let version = self.subject.kept_version();
+        let table = RecordTable { type_name: self.type_name, version, key: &found.key, rows, sorting };
         let content = html! {
-            (self.form(sort))
+            (self.form(false))
+            (self.former)
             @if found.records.is_empty() { (self.nothing(found)) } @else { (table.render(self.subject, "Records")) }
             (self.pages(&address, found))
             (download(&address, found))
@@ -48,13 +54,13 @@ impl Search<'_> {
     /// Explains a wrong filter below the form, in which it can be corrected.
     pub(super) fn mistake(&self, error: &FilterError) -> Markup {
         let content = html! {
-            (self.form(""))
+            (self.form(true))
             div.blank {
                 @if let FilterError::UnknownField { path, similar: Some(similar), .. } = error {
                     p { strong { (self.type_name) " has no field " code { (path) } "." } }
                     p.soft { "Did you mean " a href=(self.corrected(path, similar)) { (similar) } "?" }
                 } @else {
-                    p { strong { bdi { (error) } } }
+                    p { strong { (text::message(&error.to_string())) } }
                     p.soft { "To find a word that looks like a filter, put it in double quotes." }
                 }
             }
@@ -79,7 +85,7 @@ impl Search<'_> {
     fn address(&self, q: &str, sort: &str) -> Address {
         let [q, sort] = [q, sort].map(|text| Some(text).filter(|text| !text.is_empty()));
         self.subject
-            .address(&[self.type_name])
+            .address_in(self.subject.kept_version(), &[self.type_name])
             .with("q", q)
             .with("containing", self.containing)
             .with("sort", sort)
@@ -91,7 +97,7 @@ impl Search<'_> {
             trail: vec![(self.type_name.to_owned(), self.subject.address(&[self.type_name]))],
             heading: html! { (self.type_name) },
             answer: html! { (answer) },
-            notice: html! { @for warning in &self.warnings { div.notice { p { bdi { (warning) } } } } },
+            notice: html! { @for warning in &self.warnings { div.notice { p { (text::message(warning)) } } } },
             content,
             has_search: true,
             json,
@@ -108,14 +114,19 @@ impl Search<'_> {
         }
     }
 
-    fn form(&self, sort: &str) -> Markup {
+    /// After a mistake, the form also shows the order, in which the mistake may be.
+    fn form(&self, shows_order: bool) -> Markup {
+        let sort = &self.query.sort;
         html! {
             form.search role="search" action=(Address::new(&[&self.subject.dataset.name, self.type_name])) {
                 div.line {
-                    @if let Some(version) = self.subject.version { input type="hidden" name="version" value=(version); }
+                    @if let Some(version) = self.subject.other_version() { input type="hidden" name="version" value=(version); }
                     input type="search" name="q" value=(self.query.q) aria-label={ "Find in " (self.type_name) } aria-describedby="how"
                         autocapitalize="off" autocomplete="off" spellcheck="false";
-                    @if !sort.is_empty() { input type="hidden" name="sort" value=(sort); }
+                    @if !sort.is_empty() {
+                        @if shows_order { label for="sort" { "Sort by" } }
+                        input type=(if shows_order { "text" } else { "hidden" }) id="sort" name="sort" value=(sort);
+                    }
                     button { "Search" }
                 }
                 small id="how" {
@@ -131,7 +142,9 @@ impl Search<'_> {
     fn nothing(&self, found: &RecordPage) -> Markup {
         html! {
             div.blank {
-                @if let Some(containing) = self.containing {
+                @if self.query.after.is_some() && found.next.is_none() {
+                    p { strong { "The list ends before this page." } }
+                } @else if let Some(containing) = self.containing {
                     p { strong { "No match contains " code { (json::start(containing, 200)) } "." } }
                 } @else if self.query.q.is_empty() {
                     p { strong { "Version " (found.version) " has no " (self.type_name) "." } }

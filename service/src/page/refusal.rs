@@ -31,7 +31,7 @@ fn distinct_reasons(refusal: &Refusal) -> Vec<&String> {
 }
 
 fn list(reasons: &[&String]) -> Markup {
-    html! { ul.reasons { @for reason in reasons { li { bdi { (reason) } } } } }
+    html! { ul.reasons { @for reason in reasons { li { (super::text::message(reason)) } } } }
 }
 
 #[cfg(test)]

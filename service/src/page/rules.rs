@@ -19,6 +19,8 @@ pub(super) fn section(rules: &KnownRules, clock: Clock) -> Markup {
             }
         },
         Ok(_) => html! {},
-        Err(problem) => html! { div.notice.alert { p { "Writers cannot publish: " bdi { (problem) } } } },
+        Err(problem) => {
+            html! { div.notice.alert { p { "Writers cannot publish: " (super::text::message(problem)) } } }
+        }
     }
 }

@@ -2,13 +2,14 @@
 
 use maud::{Markup, html};
 
+use super::address::Address;
 use super::subject::{Page, Subject, Tab};
 use super::words::{bytes, count, number};
 use crate::read::answers::{FieldSchema, SchemaAnswer, TypeSchema};
 
 /// Shows the fields of all types with their memory, and then `readers`.
 pub(super) fn page(subject: &Subject, schema: &SchemaAnswer, readers: Option<Markup>) -> Markup {
-    let address = subject.address(&["schema"]);
+    let address = subject.address_in(subject.kept_version(), &["schema"]);
     subject.render(Page {
         tab: Tab::Schema,
         trail: vec![("Schema".to_owned(), address.clone())],
@@ -16,7 +17,7 @@ pub(super) fn page(subject: &Subject, schema: &SchemaAnswer, readers: Option<Mar
         answer: answer(&schema.types),
         notice: html! {},
         content: html! {
-            @for record_type in &schema.types { (fields(record_type, schema.types.len() > 1)) }
+            @for record_type in &schema.types { (fields(record_type, schema.types.len() > 1, &address)) }
             @if let Some(readers) = readers { (readers) }
             section {
                 h2 { "Cap'n Proto schema" }
@@ -38,13 +39,14 @@ fn answer(types: &[TypeSchema]) -> Markup {
     }
 }
 
-fn fields(record_type: &TypeSchema, has_heading: bool) -> Markup {
+fn fields(record_type: &TypeSchema, has_heading: bool, address: &Address) -> Markup {
     let largest = record_type.fields.iter().filter_map(|field| field.bytes).max();
     html! {
         section {
             @if has_heading {
                 h2 {
                     (record_type.name) " " span.soft { (number(record_type.records)) }
+                    @if let Some(size) = record_type.bytes_per_record { " " small { (format!("{size:.1} bytes per record")) } }
                 }
             }
             div.scroll tabindex="0" role="region" aria-label={ "Fields of " (record_type.name) } {
@@ -55,7 +57,7 @@ fn fields(record_type: &TypeSchema, has_heading: bool) -> Markup {
                             th scope="col" { "Type" }
                             @if largest.is_some() {
                                 th.n scope="col" { "Distinct" }
-                                th.n scope="col" { "Memory" }
+                                th.n scope="col" { @if record_type.is_packed { "Before packing" } @else { "Memory" } }
                                 td.extra {}
                             }
                         }
@@ -64,7 +66,10 @@ fn fields(record_type: &TypeSchema, has_heading: bool) -> Markup {
                 }
             }
             @if largest.is_none() && record_type.records > 0 {
-                small.soft data-again="3" { "The memory use of each field is being measured, and will appear here shortly." }
+                small.soft data-again="3" { "The memory use of each field is being measured, and will appear here shortly. " a href=(address) { "Try now" } }
+            }
+            @if let Some(size) = record_type.bytes_per_record.filter(|_| record_type.is_packed) {
+                small { "The records are packed, and take " (bytes((size * record_type.records as f64).round() as u64)) " of memory with their keys." }
             }
         }
     }

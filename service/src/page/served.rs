@@ -8,7 +8,6 @@ use hollowcast_runtime::status::Consumers;
 use maud::{Markup, html};
 use serde_json::value::RawValue;
 
-use super::address::Address;
 use super::record::Record;
 use super::subject::Subject;
 use crate::read::answers::{Change, RecordHistory};
@@ -34,14 +33,14 @@ pub(super) fn notice(
         None => "possibly another value",
     };
     let is_outdated = |version| other_than(newest, version) != Some(false);
-    let waits = subject.version.is_none() && is_outdated(shown);
+    let waits = subject.other_version().is_none() && is_outdated(shown);
     let mut rings = entry.map_or(&[][..], |entry| &entry.targets);
     if !rings.iter().any(|ring| is_outdated(ring.version().0)) {
         rings = &[];
     }
     let delayed = consumers.iter().flat_map(|consumers| &consumers.delayed);
     let delayed: Vec<_> = delayed.filter(|each| is_outdated(each.version.0)).collect();
-    let hold = subject.dataset.hold.as_ref().filter(|_| entry.is_none());
+    let hold = subject.dataset.hold.as_ref().filter(|hold| entry.is_none() && hold.reason.is_of_rollout());
     html! {
         @if waits || !rings.is_empty() || !delayed.is_empty() {
             div.notice.held id="served" {
@@ -51,7 +50,7 @@ pub(super) fn notice(
                     p { "Not all consumers have the newest version." }
                 }
                 @if let Some(hold) = hold {
-                    p { "This instance is held at version " (hold.version) ": " (hold.reason.text()) "." }
+                    p { "This instance stays at version " (hold.version) ": " (hold.reason.text()) "." }
                 }
                 @for ring in rings {
                     p {
@@ -65,7 +64,7 @@ pub(super) fn notice(
                     p { "A consumer serves " (compared(first.version.0)) ": " bdi { (first.text) } "." }
                     @if delayed.len() > 1 { p { (delayed.len()) " consumers are delayed in total." } }
                 }
-                @if subject.has_history { p { a href=(Address::new(&[&subject.dataset.name])) { "See what to do" } } }
+                @if subject.has_history { p { a href=(subject.home()) { "See what to do" } } }
             }
         }
         @if subject.has_history && consumers.is_none() {

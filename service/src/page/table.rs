@@ -7,15 +7,15 @@ use serde_json::value::RawValue;
 use super::address::Address;
 use super::json::{self, Json};
 use super::subject::Subject;
-
-/// More fields are left to the pages of the records.
-const MOST_COLUMNS: usize = 20;
+use super::text;
 
 type Fields<'a> = IndexMap<String, &'a RawValue>;
 
 /// Records of a type.
 pub(super) struct RecordTable<'a> {
     pub(super) type_name: &'a str,
+    /// The version in which the links open the records; `None` for the current one.
+    pub(super) version: Option<u64>,
     /// The names of the key's fields.
     pub(super) key: &'a [String],
     /// The records with their keys; a set has no keys.
@@ -30,6 +30,8 @@ pub(super) struct Sorting<'a> {
     pub(super) address: Address,
     /// The parameter `sort`.
     pub(super) current: &'a str,
+    /// The columns that have another name in that parameter.
+    pub(super) names: &'a [(&'a str, &'a str)],
 }
 
 impl RecordTable<'_> {
@@ -49,7 +51,7 @@ impl RecordTable<'_> {
                     tbody {
                         @for (key, fields) in &rows {
                             tr {
-                                @if let Some(key) = key { th scope="row" { (link(subject, self.type_name, key)) } }
+                                @if let Some(key) = key { th scope="row" { (link(&subject.record_in(self.version, self.type_name, key), key)) } }
                                 @for (column, is_numeric) in &columns {
                                     td.n[*is_numeric] { @if let Some(value) = fields.get(*column) { (cell(value)) } }
                                 }
@@ -66,14 +68,15 @@ impl RecordTable<'_> {
         let mut values =
             rows.iter().filter_map(|(_, fields)| fields.get(name)).map(|value| Json::parse(value));
         let is_sortable = values.any(|value| matches!(value, Json::Literal(_) | Json::Text(_)));
-        let Some(Sorting { address, current }) = self.sorting.as_ref().filter(|_| is_sortable) else {
+        let Some(Sorting { address, current, names }) = self.sorting.as_ref().filter(|_| is_sortable) else {
             return html! { th.n[is_numeric] scope="col" { (name) } };
         };
-        let downwards = format!("-{name}");
+        let upwards = names.iter().find(|(shown, _)| *shown == name).map_or(name, |(_, other)| other);
+        let downwards = format!("-{upwards}");
         let (order, arrow, next) = match *current {
-            current if current == name => (Some("ascending"), " ↑", downwards.as_str()),
-            current if current == downwards => (Some("descending"), " ↓", name),
-            _ => (None, "", name),
+            current if current == upwards => (Some("ascending"), " ↑", downwards.as_str()),
+            current if current == downwards => (Some("descending"), " ↓", upwards),
+            _ => (None, "", upwards),
         };
         html! {
             th.n[is_numeric] scope="col" aria-sort=[order] { a href=(address.clone().with("sort", Some(next))) { (name) (arrow) } }
@@ -89,20 +92,23 @@ impl RecordTable<'_> {
             let mut values = values.filter(|value| !matches!(value, Json::Null)).peekable();
             values.peek().is_some() && values.all(|value| value.is_number())
         };
-        let names = names.into_iter().filter(|name| !self.key.contains(name)).take(MOST_COLUMNS);
+        let names = names.into_iter().filter(|name| !self.key.contains(name));
         names.map(|name| (name.as_str(), is_numeric(name))).collect()
     }
 }
 
-/// Shows a value. Most nulls say nothing, so they are left to the page of the record.
+/// Shows a value. Most nulls and empty lists say nothing, so they are left to the page of the record.
 fn cell(value: &RawValue) -> Markup {
     match Json::parse(value) {
         Json::Null => html! {},
+        Json::List(items) if items.is_empty() => html! {},
         _ => json::short(value),
     }
 }
 
 /// Links to the page of a record.
-pub(super) fn link(subject: &Subject, type_name: &str, key: &str) -> Markup {
-    html! { a.key href=(subject.record(type_name, key)) { bdi { (json::start(key, 60)) } } }
+pub(super) fn link(address: &Address, key: &str) -> Markup {
+    // A mark is no text, so a key of white space would leave the link without a name.
+    let label = key.trim().is_empty().then(|| format!("The key {key:?}"));
+    html! { a.key href=(address) aria-label=[label] { bdi { (text::cut(key, 60)) } } }
 }

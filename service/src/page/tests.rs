@@ -7,6 +7,7 @@ use hollowcast_runtime::status::Diagnosis;
 use serde_json::value::RawValue;
 
 use super::subject::Subject;
+use super::visit::Parameters;
 use super::words::Clock;
 use super::{difference, record, timeline};
 use crate::read::Signers;
@@ -62,6 +63,9 @@ fn timeline_with_undo() -> Timeline {
         events: vec![Event { at: time("2026-12-15T17:06:02Z"), what: EventKind::Held { hold, until } }],
         versions,
         oldest: 1,
+        served: [("02:10:08", 13), ("16:48:21", 14), ("17:06:02", 13), ("17:16:11", 15)]
+            .map(|(at, version)| (time(&format!("2026-12-15T{at}Z")), vec![version]))
+            .into(),
     }
 }
 
@@ -73,6 +77,7 @@ fn status(current: VersionSummary) -> DatasetStatus {
         target: current.version,
         current: Some(current),
         hold: None,
+        other_holds: Vec::new(),
         rollout: None,
         memory_bytes: 4_089_446,
         confirmed_at: Some(time("2026-12-17T07:27:00Z")),
@@ -83,13 +88,7 @@ fn status(current: VersionSummary) -> DatasetStatus {
 }
 
 fn subject(dataset: DatasetStatus) -> Subject {
-    Subject {
-        dataset,
-        part: None,
-        has_history: true,
-        version: None,
-        clock: Clock(time("2026-12-17T07:30:00Z").0),
-    }
+    Subject::new(dataset, None, true, Clock(time("2026-12-17T07:30:00Z").0))
 }
 
 /// Returns the text that people see, with single spaces.
@@ -115,7 +114,7 @@ fn an_undone_version_says_how_long_readers_had_it() {
     ));
     assert!(shown.contains("Version 15 is 38 hours old. Consumers follow the newest version."), "{shown}");
     assert!(shown.contains("Release 14 Undone after 17 min"), "{shown}");
-    assert!(shown.contains("Held at version 13 for 10 min: elevations are in metres"), "{shown}");
+    assert!(shown.contains("Pinned at version 13 for 10 min: elevations are in metres"), "{shown}");
     assert!(!shown.contains("Release 13 Undone"), "{shown}");
 }
 
@@ -184,10 +183,15 @@ fn a_single_changed_field_is_named() {
         changed: vec![KeyedChange { key: "EDDF".to_owned(), change: Change::Changed { fields } }],
         added: Vec::new(),
         removed: Vec::new(),
+        next: None,
     };
     let difference = Difference { from: 13, to: 14, types: vec![airports] };
     let timeline = timeline_with_undo();
-    let shown = text(difference::page(&subject(timeline.dataset.clone()), &difference, &timeline, None));
+    let (subject, excerpt) =
+        (&subject(timeline.dataset.clone()), &difference::excerpt(&Parameters::default()));
+    let shown = text(
+        difference::Comparison { subject, difference: &difference, excerpt, skipped: 0 }.page(&timeline),
+    );
     assert!(shown.contains("Only elevation changed, in 26,886 of 28,291 records."), "{shown}");
     assert!(
         shown.contains("Version 14 was undone by version 15. Consumers served it for 17 minutes."),
@@ -219,6 +223,7 @@ fn hostile_records_stay_text() {
         version: 15,
         content: Some(&record),
         history: &history,
+        history_error: None,
     };
     let html = shown.page(&subject(timeline_with_undo().dataset), maud::html! {}).into_string();
     // The page has one script of its own.

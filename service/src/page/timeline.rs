@@ -13,7 +13,7 @@ use super::events;
 use super::findings;
 use super::rules;
 use super::subject::{Page, Subject, Tab};
-use super::undo::Undo;
+use super::undo::{Served, Undo};
 use super::words::{Units, bytes, duration, number};
 use crate::read::answers::{Event, EventKind, HoldReason, RolloutState, Timeline, VersionSummary};
 use crate::read::{KnownRules, Signers};
@@ -57,28 +57,30 @@ pub(super) fn page(
 
 fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
     let dataset = &subject.dataset;
-    let Some(current) = &dataset.current else { return html! { "No version is loaded yet." } };
+    let Some(current) = &subject.shown else { return html! { "No version is loaded yet." } };
     let age = html! {
         "Version " (current.version)
         @if let Some(time) = current.created_at { " is " (subject.clock.age(time, Units::Long)) " old" }
     };
     match (&dataset.hold, &dataset.problem, dataset.confirmed_at) {
+        _ if subject.other_version().is_some() => html! { (age) "." },
         (Some(hold), ..) if hold.reason == HoldReason::TakenBack => {
             html! { (age) ". The rollout of a newer version was aborted." }
         }
         (Some(hold), ..) if hold.reason.is_of_rollout() => {
             html! { (age) ". Other rings may be serving a different version." }
         }
-        (Some(_), ..) if dataset.newest > current.version => html! {
-            (age) ". Consumers are held at this version, and version " (dataset.newest) " is waiting."
+        (Some(hold), ..) if dataset.newest > current.version => html! {
+            (age) ". Consumers are " (hold.reason.text()) " at this version, and version " (dataset.newest) " is waiting."
         },
-        (Some(_), ..) => html! { (age) ". Consumers are held at this version." },
+        (Some(hold), ..) => html! { (age) ". Consumers are " (hold.reason.text()) " at this version." },
         (None, Some(_), Some(time)) => html! {
             (age) ", and was the newest " (subject.clock.age(time, Units::Long)) " ago."
         },
         _ if dataset.newest > current.version => {
             html! { (age) ". Version " (dataset.newest) " is on its way." }
         }
+        _ if !dataset.other_holds.is_empty() => html! { (age) ". Not all rings follow the newest version." },
         _ if found.findings.iter().any(|finding| finding.kind != "refused") => html! { (age) "." },
         _ => html! {
             (age) ". Consumers follow the newest version." @if dataset.refusal.is_some() { " The last publish was refused." }
@@ -88,17 +90,17 @@ fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
 
 fn facts(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {
     let dataset = &subject.dataset;
-    let Some(current) = &dataset.current else { return html! {} };
+    let Some(shown) = &subject.shown else { return html! {} };
     let updates = match &dataset.hold {
-        Some(hold) => html! { span.held { "Held by " bdi { (hold.by) } } },
+        Some(hold) => html! { span.held { (events::sentence(hold.reason.text())) " by " bdi { (hold.by) } } },
         None => html! { "Automatic" },
     };
     let mut facts = vec![
         ("Updates", updates),
-        ("Records", html! { (number(counts::records(current))) }),
-        ("In memory", html! { (bytes(dataset.memory_bytes)) }),
+        ("Records", html! { (number(counts::records(shown))) }),
+        ("In memory", html! { (bytes(subject.memory_bytes)) }),
     ];
-    if let Some(size) = sent_to_a_new_reader(&timeline.versions, current.version) {
+    if let Some(size) = sent_to_a_new_reader(&timeline.versions, shown.version) {
         facts.push(("Initial download", html! { (bytes(size)) }));
     }
     facts.push(("Retained versions", html! { (timeline.oldest) " to " (dataset.newest) }));
@@ -114,6 +116,7 @@ fn facts(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {
 
 /// Returns the bytes of the newest snapshot up to `current`, and of the deltas since then, if all are on this page.
 fn sent_to_a_new_reader(versions: &[VersionSummary], current: u64) -> Option<u64> {
+    versions.first().filter(|newest| newest.version >= current)?;
     let mut deltas = 0;
     for version in versions.iter().skip_while(|version| version.version > current) {
         if let Some(snapshot) = version.snapshot_bytes {
@@ -210,7 +213,13 @@ fn version_row(
                 @if let Some(reason) = events::reason(version) { bdi { (reason) } }
                 (tags(subject, timeline, version, marks))
                 @if is_unchecked(revisions, Version(version.version), &version.tags) { " " span.tag.alert { "Not checked by the rules" } }
-                @if !version.writer.is_empty() { small { bdi { (version.writer) } @if let Some(key) = key { ", signed by " bdi { (key) } } } }
+                small {
+                    @if let Some(first) = version.types.first().filter(|_| !marks.in_gaps.contains(&version.version)) {
+                        a href=(subject.address_in(Some(version.version), &[&first.name])) aria-label={ "Records of version " (version.version) } { "Records" }
+                        @if !version.writer.is_empty() { " · " }
+                    }
+                    bdi { (version.writer) } @if let Some(key) = key { ", signed by " bdi { (key) } }
+                }
             }
             (counts::cells(counts::of_version(version)))
             td.n.soft.extra { @if let Some(size) = version.delta_bytes.or(version.snapshot_bytes) { (bytes(size)) } }
@@ -238,7 +247,14 @@ fn tags(subject: &Subject, timeline: &Timeline, version: &VersionSummary, marks:
         @if version.is_break { " " span.tag { "Breaking change" } }
         @for (name, value) in version.tags.iter().filter(|(name, _)| *name != TAG) { " " span.tag { bdi { (name) @if !value.is_empty() { ": " (value) } } } }
         @if let Some(undo) = Undo::of(version, timeline) {
-            " " span.tag.removed { "Undone" @if let Some(lasted) = undo.lasted { " after " (duration(lasted, Units::Short)) } }
+            " " span.tag.removed {
+                "Undone"
+                @match undo.served {
+                    Served::Never => { ", never served" }
+                    Served::For(time) => { " after " (duration(time, Units::Short)) }
+                    Served::Unknown => {}
+                }
+            }
         }
     }
 }

@@ -10,8 +10,15 @@ pub(super) struct Undo<'a> {
     pub(super) by: u64,
     /// The hold that took readers away before that.
     pub(super) hold: Option<(Time, &'a Hold)>,
-    /// How long readers had the version.
-    pub(super) lasted: Option<Duration>,
+    pub(super) served: Served,
+}
+
+/// How long any ring had the changes of a version.
+pub(super) enum Served {
+    Never,
+    For(Duration),
+    /// The log was not read that far back, or a ring still has them.
+    Unknown,
 }
 
 impl<'a> Undo<'a> {
@@ -29,8 +36,21 @@ impl<'a> Undo<'a> {
             }
             _ => None,
         });
-        let end = hold.map(|(at, _)| at).or(undo.created_at);
-        let lasted = version.created_at.zip(end).and_then(|(begin, end)| end.0.duration_since(begin.0).ok());
-        Some(Self { by: undo.version, hold, lasted })
+        Some(Self { by: undo.version, hold, served: served(version, undo.version, &timeline.served) })
     }
+}
+
+/// Adds up the times in which a ring had a version from `version` on, and before the one that undid it.
+fn served(version: &VersionSummary, undone_by: u64, targets: &[(Time, Vec<u64>)]) -> Served {
+    let has_changes =
+        |versions: &[u64]| versions.iter().any(|each| (version.version..undone_by).contains(each));
+    let (Some((since, _)), Some((_, now))) = (targets.first(), targets.last()) else {
+        return Served::Unknown;
+    };
+    if version.created_at.is_none_or(|created| created < *since) || has_changes(now) {
+        return Served::Unknown;
+    }
+    let periods = targets.windows(2).filter(|pair| has_changes(&pair[0].1));
+    let times = periods.map(|pair| pair[1].0.0.duration_since(pair[0].0.0).unwrap_or_default());
+    times.reduce(|sum, time| sum + time).map_or(Served::Never, Served::For)
 }

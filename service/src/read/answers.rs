@@ -61,6 +61,9 @@ pub struct DatasetStatus {
     pub target: u64,
     /// The pin, held-back version or rollout that decides the version of this service.
     pub hold: Option<Hold>,
+    /// The pins and held-back versions of the other rings.
+    #[serde(skip)]
+    pub other_holds: Vec<Hold>,
     /// The latest rollout.
     pub rollout: Option<Rollout>,
     /// Memory of the current version in bytes, mapped or on the heap.
@@ -205,6 +208,9 @@ pub struct Timeline {
     pub events: Vec<Event>,
     /// The oldest version that is kept.
     pub oldest: u64,
+    /// The versions of all rings, from each time at which they changed, as far back as the log was read.
+    #[serde(skip)]
+    pub served: Vec<(Time, Vec<u64>)>,
 }
 
 /// Something that happened to a dataset.
@@ -386,6 +392,9 @@ pub struct TypeDifference {
     pub added: Vec<KeyedChange>,
     /// Removed records by key; may be a part of them.
     pub removed: Vec<KeyedChange>,
+    /// The place behind a page of records of one kind; none at the end.
+    #[serde(skip)]
+    pub next: Option<String>,
 }
 
 /// Number of records that changed in a field.

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-use hollowcast::internal::prelude::*;
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use hollowcast::state::{Row, State};
-use hollowcast::tools::json::{FieldComparison, FieldDifference};
 use hollowcast::tools::{Comparison, RecordPair};
-use hollowcast_records::{Field, RecordKey, record_json, sort_key};
+use hollowcast_records::internal::describe::differences::Differences;
+use serde::Deserialize;
+use sha2::{Digest, Sha256};
 
 use super::ReadError;
 use super::answers::{Change, ChangeCounts, Difference, FieldCount, KeyedChange, TypeDifference};
@@ -17,48 +18,103 @@ use super::prepared::Prepared;
 
 /// How long the fields of changed records are compared. Afterwards, changes are only counted.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The same happens when so many records are kept as examples of the changed fields, which take about `EXAMPLE_BYTES`.
-const MOST_EXAMPLES: usize = 100_000;
-const EXAMPLE_BYTES: usize = 160;
-/// How long a comparison waits for others to free that memory.
+/// The same happens when so many records are kept as examples of the changed fields.
+const MOST_EXAMPLES: usize = 40_000;
+/// The most memory that an example takes.
+const EXAMPLE_BYTES: usize = LONGEST_KEY + 128;
+/// How long a comparison waits for others to free the memory for its examples.
 const WAIT: Duration = Duration::from_secs(5);
+/// Longer sort keys end in their hash, so that they take little memory and fit into an address.
+const LONGEST_KEY: usize = 256;
 
-/// Compares all types of two versions, or only one. Returns at most `limit` records of each kind.
+/// Selects the records of a difference.
+#[derive(Clone, Debug)]
+pub(crate) struct Excerpt {
+    /// Compares only this type.
+    pub(crate) only: Option<String>,
+    pub(crate) focus: Focus,
+    /// The largest number of records of each kind and type.
+    pub(crate) limit: usize,
+    /// The records of a kind and type end with the one that reaches this size.
+    pub(crate) bytes: usize,
+}
+
+/// The part of a difference that is described.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Focus {
+    /// The first records of each kind, and the number of changes in each field.
+    Overview,
+    /// The records of one kind by key, behind [`TypeDifference::next`] of the page before.
+    Kind(ChangeKind, Option<String>),
+    /// The record with this key.
+    Record(String),
+}
+
+/// What happened to a record.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ChangeKind {
+    Changed,
+    Added,
+    Removed,
+}
+
+/// Compares all types of two versions, or only one.
 pub(super) fn between(
     older: &Prepared,
     newer: &Prepared,
-    limit: usize,
-    only: Option<&str>,
+    excerpt: &Excerpt,
 ) -> Result<Difference, ReadError> {
-    let (older, newer) = (&*older.state, &*newer.state);
-    let comparison = Comparison::new(older, newer);
+    let (states, only) = ([&*older.state, &*newer.state], excerpt.only.as_deref());
+    let comparison = Comparison::new(states[0], states[1]);
     let names: Vec<&str> =
         comparison.type_names().filter(|name| only.is_none_or(|only| only == *name)).collect();
     if let (Some(name), []) = (only, &names[..]) {
         let known = comparison.type_names().collect::<Vec<_>>().join(", ");
-        return Err(ReadError::UnknownType { version: newer.version().0, name: name.to_owned(), known });
+        return Err(ReadError::UnknownType { version: newer.version(), name: name.to_owned(), known });
     }
-    let fields = FieldComparison::new(older.schema(), newer.schema());
-    let _examples = WORK.wait_for(MOST_EXAMPLES * EXAMPLE_BYTES, Instant::now() + WAIT)?;
+    let after = match &excerpt.focus {
+        Focus::Kind(_, Some(after)) => Some(BASE64_URL_SAFE_NO_PAD.decode(after).map_err(|_| {
+            ReadError::Invalid(format!("after: expected the value from the page before, found {after:?}"))
+        })?),
+        _ => None,
+    };
+    let records = Differences::new(states[0], states[1]);
+    let most_examples = if excerpt.focus == Focus::Overview { MOST_EXAMPLES } else { 0 };
+    let _examples = WORK.wait_for(most_examples * EXAMPLE_BYTES, Instant::now() + WAIT)?;
     let (deadline, mut memory) = (Instant::now() + PATIENCE, ANSWERS.charge());
     let types = names.into_iter().map(|name| {
-        let comparer =
-            Comparer { older, newer, name, fields: &fields, limit, deadline, examples: AtomicUsize::new(0) };
+        let (after, examples) = (after.as_deref(), AtomicUsize::new(0));
+        let comparer = Comparer { states, name, records: &records, excerpt, after, deadline, examples };
         let (add, append) =
             (|all: &mut _, pair| comparer.add(all, pair), |all: &mut _, more| comparer.append(all, more));
-        comparer.describe(comparison.fold(name, Found::default, add, append)?, &mut memory)
+        let found = match &excerpt.focus {
+            Focus::Record(key) => comparer.one(row_of(older, name, key)?, row_of(newer, name, key)?)?,
+            _ => comparison.fold(name, Found::default, add, append)?,
+        };
+        comparer.describe(found, &mut memory)
     });
-    let types = types.collect::<Result<_, _>>()?;
-    Ok(Difference { from: older.version().0, to: newer.version().0, types })
+    Ok(Difference {
+        from: older.version(),
+        to: newer.version(),
+        types: types.collect::<Result<_, ReadError>>()?,
+    })
+}
+
+fn row_of<'s>(version: &'s Prepared, type_name: &str, key: &str) -> Result<Option<Row<'s>>, ReadError> {
+    let Ok((plan, table)) = version.find(type_name) else { return Ok(None) };
+    Ok(table.get_bytes(&plan.key(key)?))
 }
 
 /// Compares the records of a type.
 struct Comparer<'s> {
-    older: &'s State,
-    newer: &'s State,
+    /// The older and the newer state.
+    states: [&'s State; 2],
     name: &'s str,
-    fields: &'s FieldComparison,
-    limit: usize,
+    records: &'s Differences<'s>,
+    excerpt: &'s Excerpt,
+    /// The sort key behind which the page begins.
+    after: Option<&'s [u8]>,
     deadline: Instant,
     /// The number of records that all threads keep for the changed fields.
     examples: AtomicUsize,
@@ -69,10 +125,12 @@ struct Comparer<'s> {
 struct Found<'s> {
     counts: ChangeCounts,
     compared: u64,
-    added: First<Row<'s>>,
-    removed: First<Row<'s>>,
+    /// The number of records on this page and on the following ones.
+    remaining: usize,
+    /// The records by [`ChangeKind`].
+    kinds: [First<RecordPair<'s>>; 3],
     /// The changes of each field.
-    changed: BTreeMap<String, (u64, First<(Row<'s>, Row<'s>)>)>,
+    fields: BTreeMap<String, (u64, First<RecordPair<'s>>)>,
 }
 
 /// The first records by key.
@@ -100,27 +158,46 @@ impl<R> First<R> {
 }
 
 impl<'s> Comparer<'s> {
+    fn one(&self, before: Option<Row<'s>>, after: Option<Row<'s>>) -> hollowcast::Result<Found<'s>> {
+        let mut found = Found::default();
+        match (before, after) {
+            (Some(before), Some(after)) if !self.records.fields(self.name, before, after)?.is_empty() => {
+                self.add(&mut found, RecordPair::Changed(before, after))?;
+            }
+            (Some(row), None) => self.add(&mut found, RecordPair::Removed(row))?,
+            (None, Some(row)) => self.add(&mut found, RecordPair::Added(row))?,
+            _ => {}
+        }
+        Ok(found)
+    }
+
     fn add(&self, found: &mut Found<'s>, pair: RecordPair<'s>) -> hollowcast::Result<()> {
-        match pair {
-            RecordPair::Added(row) => {
-                found.counts.added += 1;
-                found.added.add(&self.key(self.newer, row)?, row, self.limit);
-            }
-            RecordPair::Removed(row) => {
-                found.counts.removed += 1;
-                found.removed.add(&self.key(self.older, row)?, row, self.limit);
-            }
-            RecordPair::Changed(before, after) => {
-                found.counts.changed += 1;
+        let Excerpt { focus, limit, .. } = self.excerpt;
+        let (kind, count) = match pair {
+            RecordPair::Added(_) => (ChangeKind::Added, &mut found.counts.added),
+            RecordPair::Removed(_) => (ChangeKind::Removed, &mut found.counts.removed),
+            RecordPair::Changed(..) => (ChangeKind::Changed, &mut found.counts.changed),
+        };
+        *count += 1;
+        match (focus, pair) {
+            (Focus::Kind(wanted, _), _) if *wanted != kind => {}
+            (Focus::Overview, RecordPair::Changed(before, after)) => {
                 if Instant::now() < self.deadline && self.examples.load(Relaxed) < MOST_EXAMPLES {
                     found.compared += 1;
-                    let key = self.key(self.newer, after)?;
-                    for field in self.differences(before, after)? {
-                        let (count, first) = found.changed.entry(field.path).or_default();
+                    let key = self.key(pair)?;
+                    for field in self.records.fields(self.name, before, after)? {
+                        let (count, first) = found.fields.entry(field.path).or_default();
                         *count += 1;
-                        self.examples.fetch_add(usize::from(first.0.len() < self.limit), Relaxed);
-                        first.add(&key, (before, after), self.limit);
+                        self.examples.fetch_add(usize::from(first.0.len() < *limit), Relaxed);
+                        first.add(&key, pair, *limit);
                     }
+                }
+            }
+            _ => {
+                let key = self.key(pair)?;
+                if self.after < Some(&key[..]) {
+                    found.remaining += 1;
+                    found.kinds[kind as usize].add(&key, pair, *limit);
                 }
             }
         }
@@ -132,67 +209,53 @@ impl<'s> Comparer<'s> {
         found.counts.removed += more.counts.removed;
         found.counts.changed += more.counts.changed;
         found.compared += more.compared;
-        found.added.append(more.added, self.limit);
-        found.removed.append(more.removed, self.limit);
-        for (field, (count, first)) in more.changed {
-            let (sum, all) = found.changed.entry(field).or_default();
+        found.remaining += more.remaining;
+        for (all, first) in found.kinds.iter_mut().zip(more.kinds) {
+            all.append(first, self.excerpt.limit);
+        }
+        for (field, (count, first)) in more.fields {
+            let (sum, all) = found.fields.entry(field).or_default();
             *sum += count;
             let examples = all.0.len() + first.0.len();
-            all.append(first, self.limit);
+            all.append(first, self.excerpt.limit);
             self.examples.fetch_sub(examples - all.0.len(), Relaxed);
         }
     }
 
-    fn key(&self, state: &State, row: Row<'_>) -> hollowcast::Result<Vec<u8>> {
-        sort_key(state.table(self.name).expect("a row belongs to a table of its state"), row)
-    }
-
-    fn differences(&self, before: Row<'_>, after: Row<'_>) -> hollowcast::Result<Vec<FieldDifference>> {
-        let structure = |state: &State| {
-            let schema = state.schema();
-            schema.record_type(schema.find_type(self.name).expect("both schemas have the type")).structure
-        };
-        let (older, newer) = (structure(self.older), structure(self.newer));
-        Ok(before.with_record(|before| {
-            after.with_record(|after| self.fields.differences((older, before), (newer, after)))
-        })?)
+    fn key(&self, pair: RecordPair<'_>) -> hollowcast::Result<Vec<u8>> {
+        let key = self.records.sort_key(self.name, pair)?;
+        Ok(if key.len() > LONGEST_KEY {
+            [&key[..LONGEST_KEY], &Sha256::digest(&key)[..]].concat()
+        } else {
+            key
+        })
     }
 
     /// Chooses the records to show, and prints them.
     fn describe(&self, found: Found<'s>, memory: &mut Charge) -> Result<TypeDifference, ReadError> {
-        let mut fields: Vec<_> = found.changed.into_iter().collect();
+        let mut fields: Vec<_> = found.fields.into_iter().collect();
         fields.sort_by_key(|(_, (count, _))| *count);
         // A record with several changes is shown with the others that have its rarest change.
         let mut shown = BTreeSet::new();
-        let by_rarity = fields.iter().flat_map(|(_, (_, first))| &first.0);
-        let changed =
-            by_rarity.filter(|(key, _)| shown.insert(*key)).take(self.limit).map(|(_, (before, after))| {
-                let fields: Vec<_> = self.differences(*before, *after)?.into_iter().map(Field::new).collect();
-                for field in &fields {
-                    let values =
-                        [&field.from, &field.to].into_iter().flatten().map(|value| value.get().len());
-                    memory.add(size_of_val(field) + field.field.len() + values.sum::<usize>())?;
-                }
-                Ok(KeyedChange {
-                    key: self.printed(self.newer, *after)?.0,
-                    change: Change::Changed { fields },
-                })
-            });
-        let changed = changed.collect::<Result<_, ReadError>>()?;
-        let mut print = |state, rows: First<Row<'s>>, change: fn(_) -> Change| {
-            let changes = rows.0.into_values().map(|row| {
-                let (key, record) = self.printed(state, row)?;
-                memory.add(key.len() + record.get().len())?;
-                Ok(KeyedChange { key, change: change(record) })
-            });
-            changes.collect::<Result<_, ReadError>>()
+        let by_rarity =
+            fields.iter().flat_map(|(_, (_, first))| &first.0).filter(|(key, _)| shown.insert(*key));
+        let [changed, added, removed] = &found.kinds;
+        let printed = [
+            self.printed(by_rarity.chain(&changed.0), memory)?,
+            self.printed(added.0.iter(), memory)?,
+            self.printed(removed.0.iter(), memory)?,
+        ];
+        let next = match self.excerpt.focus {
+            Focus::Kind(kind, _) if printed[kind as usize].len() < found.remaining => {
+                found.kinds[kind as usize].0.keys().take(printed[kind as usize].len()).next_back()
+            }
+            _ => None,
         };
-        let added = print(self.newer, found.added, |record| Change::Added { record })?;
-        let removed = print(self.older, found.removed, |record| Change::Removed { record })?;
         let count = |(field, (records, _)): &(String, (u64, _))| FieldCount {
             field: field.clone(),
             records: *records,
         };
+        let [changed, added, removed] = printed;
         Ok(TypeDifference {
             name: self.name.to_owned(),
             key: self.key_names(),
@@ -202,24 +265,45 @@ impl<'s> Comparer<'s> {
             changed,
             added,
             removed,
+            next: next.map(|key| BASE64_URL_SAFE_NO_PAD.encode(key)),
         })
     }
 
     fn key_names(&self) -> Vec<String> {
-        let mut schemas = [self.newer, self.older].map(State::schema).into_iter();
+        let mut schemas = self.states.map(State::schema).into_iter().rev();
         let names = schemas.find_map(|schema| Some(schema.key_names(schema.find_type(self.name)?)));
         names.unwrap_or_default()
     }
 
-    /// Returns the key and the JSON of a record.
-    fn printed(
+    /// Prints records until there are as many as the excerpt allows.
+    fn printed<'f>(
         &self,
-        state: &State,
-        row: Row<'_>,
-    ) -> hollowcast::Result<(String, Box<serde_json::value::RawValue>)> {
-        let is_newer = std::ptr::eq(state, self.newer);
-        let printer = if is_newer { self.fields.newer() } else { self.fields.older() };
-        let record = record_json(state.schema(), printer, self.name, row)?;
-        Ok((RecordKey::of(state.schema(), self.name, &record).shown(), record))
+        pairs: impl Iterator<Item = (&'f Vec<u8>, &'f RecordPair<'s>)>,
+        memory: &mut Charge,
+    ) -> Result<Vec<KeyedChange>, ReadError>
+    where
+        's: 'f,
+    {
+        let (mut printed, mut bytes) = (Vec::new(), 0);
+        for (_, pair) in pairs.take(self.excerpt.limit) {
+            let described = self.records.describe(self.name, *pair)?;
+            let fields = described.fields.unwrap_or_default();
+            let values = fields.iter().flat_map(|field| [&field.from, &field.to]).chain([&described.record]);
+            let names = fields.iter().map(|field| size_of_val(field) + field.field.len());
+            let size = values.flatten().map(|value| value.get().len()).chain(names).sum::<usize>();
+            let key = described.key.shown();
+            memory.add(key.len() + size)?;
+            bytes += size;
+            let change = match (pair, described.record) {
+                (RecordPair::Added(_), Some(record)) => Change::Added { record },
+                (_, Some(record)) => Change::Removed { record },
+                (_, None) => Change::Changed { fields },
+            };
+            printed.push(KeyedChange { key, change });
+            if bytes >= self.excerpt.bytes {
+                break;
+            }
+        }
+        Ok(printed)
     }
 }

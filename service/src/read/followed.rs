@@ -34,7 +34,7 @@ use super::part::{HeldPart, refuse_partial};
 use super::past::Past;
 use super::prepared::Prepared;
 use super::view::blocking;
-use super::{Options, ReadError, View, difference, history};
+use super::{Excerpt, Focus, Options, ReadError, View, difference, history};
 
 /// Number of refreshes that a slow receiver may be behind.
 const REFRESHES: usize = 16;
@@ -138,21 +138,14 @@ impl Followed {
     #[must_use]
     pub fn status(&self) -> DatasetStatus {
         let (current, consumer) = (self.current.load(), self.consumer.get());
-        let summary = |current: &Arc<Prepared>| {
-            let mut summary =
-                self.past.version(current.version()).unwrap_or_else(|| summary_of(&current.state));
-            for each in &mut summary.types {
-                each.records = current.state.part(&each.name).map_or(each.records, |part| part.held().len());
-            }
-            summary
-        };
         DatasetStatus {
             name: self.name().to_owned(),
             url: self.dataset.to_string(),
-            current: current.as_ref().map(summary),
+            current: current.as_ref().map(|current| self.summary(&current.state)),
             newest: consumer.map_or(0, |consumer| consumer.newest().0),
             target: consumer.map_or(0, |consumer| consumer.target().0),
             hold: consumer.and_then(|consumer| self.past.hold(consumer)),
+            other_holds: consumer.map(|consumer| self.past.other_holds(consumer)).unwrap_or_default(),
             rollout: self.past.rollout(),
             memory_bytes: current.as_ref().map_or(0, |current| current.state.memory_bytes()),
             confirmed_at: consumer.map(|consumer| consumer.confirmed_at().into()),
@@ -160,6 +153,15 @@ impl Followed {
             retired_states: consumer.map_or(0, |consumer| consumer.retired().count),
             refusal: self.past.refusal(),
         }
+    }
+
+    /// Describes a version that is in memory. Of a partial type, it counts the records that are held.
+    pub(super) fn summary(&self, state: &State) -> VersionSummary {
+        let mut summary = self.past.version(state.version().0).unwrap_or_else(|| summary_of(state));
+        for each in &mut summary.types {
+            each.records = state.part(&each.name).map_or(each.records, |part| part.held().len());
+        }
+        summary
     }
 
     /// Returns the part that is held; `None` if all types are whole.
@@ -256,7 +258,7 @@ impl Followed {
             // The state directory has the current version, but nobody has read the log since the start.
             versions.push(dataset.current.clone().ok_or_else(|| self.not_loaded())?);
         }
-        Ok(Timeline { dataset, versions, events, oldest })
+        Ok(Timeline { dataset, versions, events, oldest, served: self.past.targets() })
     }
 
     /// Compares two versions. Returns the number of all changes, and at most `limit` records of each kind and type.
@@ -270,15 +272,26 @@ impl Followed {
         limit: usize,
         only: Option<&str>,
     ) -> Result<Difference, ReadError> {
-        let filter = self.loader.filter();
+        let excerpt =
+            Excerpt { only: only.map(str::to_owned), focus: Focus::Overview, limit, bytes: usize::MAX };
+        self.excerpt(from, to, excerpt).await
+    }
+
+    /// Compares two versions, and describes some of the records that differ. Fails as [`Followed::difference`] does.
+    pub(crate) async fn excerpt(
+        &self,
+        from: u64,
+        to: u64,
+        excerpt: Excerpt,
+    ) -> Result<Difference, ReadError> {
+        let (filter, only) = (self.loader.filter(), excerpt.only.as_deref());
         if let Some(name) = only.or_else(|| filter.partial_types().next()) {
             let what =
                 if only.is_some() { "a comparison" } else { "a comparison without the parameter `type`" };
             refuse_partial(name, filter.part_of(name), what)?;
         }
         let [older, newer] = self.pair(from, to).await?;
-        let only = only.map(str::to_owned);
-        blocking(move || difference::between(&older.version, &newer.version, limit, only.as_deref())).await
+        blocking(move || difference::between(&older.version, &newer.version, &excerpt)).await
     }
 
     /// Returns the changes of a record in the kept versions, as far as they are found until `deadline`.

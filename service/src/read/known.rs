@@ -32,6 +32,8 @@ pub(super) struct Known {
     last_read: Option<LogEntry>,
     /// Beginnings and ends of holds, and steps of rollouts, in the order of time.
     holds: Vec<Event>,
+    /// The versions of all rings, from each time at which they changed.
+    pub(super) targets: Vec<(Time, Vec<u64>)>,
     /// The refused publishes, newest first.
     refusals: Vec<tools::Refusal>,
     /// When they were read, and the epoch of the newest entry then.
@@ -130,6 +132,13 @@ impl Known {
         self.holds.extend(holds::events(&accepted));
         holds::add_ends(&mut self.holds);
         self.holds.drain(..self.holds.len().saturating_sub(HOLDS));
+        if has_gap {
+            self.targets.clear();
+        }
+        let versions = |entry: &LogEntry| entry.targets.iter().map(|target| target.version().0).collect();
+        self.targets.extend(accepted.iter().map(|entry| (Time::from(entry.at), versions(entry))));
+        self.targets.dedup_by(|later, earlier| later.1 == earlier.1);
+        self.targets.drain(..self.targets.len().saturating_sub(HOLDS));
         if let Some(last) = accepted.pop() {
             self.last_read = Some(last);
         }

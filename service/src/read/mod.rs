@@ -34,6 +34,7 @@ mod words;
 
 pub(crate) use budget::{Charge, LargeAnswer};
 pub use datasets::{Datasets, ListenerOf, Options, Source};
+pub(crate) use difference::{ChangeKind, Excerpt, Focus};
 pub(crate) use download::DOWNLOAD_RECORDS;
 pub use error::ReadError;
 pub(crate) use followed::FieldReaders;

@@ -13,7 +13,7 @@ use hollowcast::internal::rules::{self, Revision};
 use hollowcast::{Consumer, ErrorKind, tools};
 use tokio::sync::Notify;
 
-use super::answers::{Event, Hold, Refusal, Rollout, VersionSummary};
+use super::answers::{Event, Hold, Refusal, Rollout, Time, VersionSummary};
 use super::first_readings::FirstReadings;
 use super::holds;
 use super::known::{Known, MOST_VERSIONS, Page, Signers};
@@ -184,6 +184,19 @@ impl Past {
     /// Returns the hold of a consumer.
     pub(super) fn hold(&self, consumer: &Consumer) -> Option<Hold> {
         holds::hold_of(self.known().entry.as_ref()?.target_of(consumer.ring(), consumer.place()))
+    }
+
+    /// Returns the pins and held-back versions that do not apply to a consumer.
+    pub(super) fn other_holds(&self, consumer: &Consumer) -> Vec<Hold> {
+        let Some(entry) = self.entry() else { return Vec::new() };
+        let own = entry.target_of(consumer.ring(), consumer.place());
+        let others = entry.targets.iter().filter(|target| target.ring != own.ring);
+        others.filter_map(holds::hold_of).filter(|hold| !hold.reason.is_of_rollout()).collect()
+    }
+
+    /// Returns the versions of all rings, from each time at which they changed.
+    pub(super) fn targets(&self) -> Vec<(Time, Vec<u64>)> {
+        self.known().targets.clone()
     }
 
     /// Returns the signers that the log names.

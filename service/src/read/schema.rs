@@ -1,10 +1,12 @@
 //! The schema of a version, with the sizes of its fields.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use hollowcast::State;
 use hollowcast::identifiers::ContentHash;
+use hollowcast::internal::prelude::*;
 use hollowcast::internal::tasks;
 use hollowcast::internal::tasks::log_fields::with_version;
 use hollowcast::schema::{
@@ -13,23 +15,27 @@ use hollowcast::schema::{
 use hollowcast::state::Table;
 use hollowcast::tools::TypeStats;
 use hollowcast_records::internal::describe::fields::type_text;
+use tokio::sync::watch;
 
+use super::View;
 use super::answers::{FieldSchema, SchemaAnswer, TypeSchema};
 use super::prepared::Prepared;
+
+/// How long a request waits for sizes, so that it also gets them if each request meets a new version.
+const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The sizes of a dataset's fields. Measuring reads all records, so it happens in the background and only if somebody looks at the schema.
 #[derive(Default)]
 pub(super) struct Sizes {
-    last: Mutex<Option<(ContentHash, Arc<Vec<TypeStats>>)>>,
+    last: watch::Sender<Option<(ContentHash, Arc<Vec<TypeStats>>)>>,
     is_measuring: AtomicBool,
 }
 
 impl Sizes {
-    /// Returns the last sizes, and measures those of `state` for the next call if they are of another version.
+    /// Returns the sizes of `state` if they are known, and otherwise measures them for a later call.
     fn of(self: &Arc<Self>, state: &Arc<State>, content: ContentHash) -> Arc<Vec<TypeStats>> {
-        let last = self.last.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let is_current = last.as_ref().is_some_and(|(measured, _)| *measured == content);
-        if !is_current && !self.is_measuring.swap(true, Ordering::AcqRel) {
+        let last = self.last.borrow().clone().filter(|(measured, _)| *measured == content);
+        if last.is_none() && !self.is_measuring.swap(true, Ordering::AcqRel) {
             let (sizes, state) = (Arc::clone(self), Arc::clone(state));
             rayon::spawn(move || {
                 // Rayon aborts the process after a panic.
@@ -43,8 +49,7 @@ impl Sizes {
     fn measure(&self, state: &State, content: ContentHash) {
         match TypeStats::of_state(state) {
             Ok(stats) => {
-                let measured = Some((content, Arc::new(stats)));
-                *self.last.lock().unwrap_or_else(PoisonError::into_inner) = measured;
+                self.last.send_replace(Some((content, Arc::new(stats))));
             }
             Err(error) => {
                 with_version(state.version().0, || {
@@ -55,17 +60,40 @@ impl Sizes {
     }
 }
 
+impl View {
+    /// Measures the sizes of the fields, and returns when they are known or after a short time.
+    pub(crate) async fn measure(&self) {
+        let Prepared { state, content, sizes, .. } = &*self.version;
+        let mut last = sizes.last.subscribe();
+        sizes.of(state, *content);
+        let measured = last.wait_for(|last| last.as_ref().is_some_and(|(measured, _)| measured == content));
+        // The answer lacks the sizes that are not known by then.
+        let _ = tokio::time::timeout(PATIENCE, measured).await;
+    }
+
+    /// Returns the fields of a type whose names a list of sort fields would misread, each with its name in the schema.
+    pub(crate) fn sort_names(&self, type_name: &str) -> Vec<(&str, &str)> {
+        let schema = self.state().schema();
+        let Ok((plan, _)) = self.version.find(type_name) else { return Vec::new() };
+        let names =
+            schema.structure(plan.structure).fields.iter().map(|field| (field.shown_name(), &*field.name));
+        names.filter(|(shown, _)| shown.contains(',') || shown.starts_with('-')).collect()
+    }
+}
+
 /// Describes the schema of a version.
 pub(super) fn answer(version: &Prepared) -> SchemaAnswer {
     let (state, sizes) = (&version.state, version.sizes.of(&version.state, version.content));
     let schema = state.schema();
     let types = schema.types().iter().zip(0..).map(|(record_type, index)| {
         let sizes = sizes.iter().find(|sizes| sizes.name == record_type.name);
+        let table = state.held(&record_type.name).filter(|table| !table.is_empty());
         TypeSchema {
             name: record_type.name.clone(),
             key: schema.key_names(TypeIndex(index)),
-            records: state.held(&record_type.name).map_or(0, Table::len),
-            bytes_per_record: sizes.map(TypeStats::bytes_per_record),
+            records: table.map_or(0, Table::len),
+            bytes_per_record: table.map(|table| table.memory_bytes() as f64 / table.len() as f64),
+            is_packed: table.and_then(|table| table.rows().next()).is_some_and(|row| row.is_packed()),
             fields: fields(schema, record_type, sizes),
         }
     });

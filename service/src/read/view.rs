@@ -206,7 +206,7 @@ impl View {
         &self.version.state
     }
 
-    /// Returns the schema. Sizes are measured in the background after the first call; until then, they are absent or those of an earlier version.
+    /// Returns the schema. Sizes are measured in the background after the first call; until then, they are absent.
     ///
     /// Fails if the records of a partial type cannot be counted, because the version allows too few parts.
     pub(crate) fn counted_schema(&self) -> Result<SchemaAnswer, ReadError> {

@@ -11,7 +11,7 @@ use axum::http::request::Parts;
 use hollowcast::internal::loader::VersionName;
 use tokio::sync::broadcast;
 
-use super::answers::{DatasetStatus, Event, Refreshed};
+use super::answers::{DatasetStatus, Event, Refreshed, VersionSummary};
 use super::{Datasets, Followed, HeldPart, ReadError, VersionParameter, View};
 use crate::http::{Grant, Right};
 
@@ -130,10 +130,18 @@ impl Permitted {
         self.followed.name()
     }
 
-    /// As [`Followed::status`]. Refusals and rollouts tell of other versions and of the fleet.
+    /// As [`Followed::status`]. Refusals, rollouts and other rings tell of other versions and of the fleet.
     pub(crate) fn status(&self) -> DatasetStatus {
         let status = self.followed.status();
-        if self.has_history() { status } else { DatasetStatus { refusal: None, rollout: None, ..status } }
+        if self.has_history() {
+            return status;
+        }
+        DatasetStatus { refusal: None, rollout: None, other_holds: Vec::new(), ..status }
+    }
+
+    /// Describes the version of a view, and returns its memory in bytes.
+    pub(crate) fn figures(&self, view: &View) -> (VersionSummary, u64) {
+        (self.followed.summary(view.state()), view.state().memory_bytes())
     }
 
     pub(crate) fn unfilled_fields(&self) -> Vec<String> {

@@ -60,12 +60,12 @@ mod busy {
             let page = port.awaits(&format!("/prices/Item/{key}?history=all"), "historian", 200).body;
             assert_eq!(
                 [page.contains("It has another value"), page.contains("stocktaking")],
-                [differs; 2],
+                [differs, true],
                 "{page}"
             );
         }
         for key in ["a", "b"] {
-            let page = shows(&format!("/prices/Item/{key}"), "reader", "held at version 1: pinned");
+            let page = shows(&format!("/prices/Item/{key}"), "reader", "Pinned at version 1");
             assert!(page.contains("possibly another value") && !page.contains("Secret"), "{page}");
         }
         assert_eq!(port.get("/prices/Item?format=csv&version=3", "reader").status, 403);

@@ -202,6 +202,7 @@ fn the_past_is_shown_with_history_and_the_present_with_read() {
         ("/prices/Item/apple", "reader", "Fresh"),
         ("/prices/Item/pear", "reader", "Not in the current version"),
         ("/prices", "reader", "href=\"/prices/Item\""),
+        ("/", "reader", "href=\"/prices/Item\""),
         // The later pages of a search name their version.
         ("/api/prices/Item?version=2&after=2", "reader", "Blue"),
         ("/api/prices/Item?version=3", "reader", "need the permission `history`"),
@@ -213,6 +214,9 @@ fn the_past_is_shown_with_history_and_the_present_with_read() {
         assert!(answer.body.contains(text), "{path} for {name}: {answer:?}");
     }
     assert_lacks(&port.get("/prices/schema", "reader"), &["/prices/fleet", "/prices/diff"], "the tabs");
+    for path in ["/", "/prices/Item"] {
+        assert_lacks(&port.get(path, "reader"), &["href=\"/prices\"", "?version="], path);
+    }
     assert_lacks(&port.get("/metrics", "historian"), &SECRETS, "/metrics");
     assert_eq!(port.get("/metrics", "").status, 401);
 

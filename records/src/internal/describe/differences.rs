@@ -1,11 +1,14 @@
 //! The records in which two versions differ, with their changed fields.
 
+use std::collections::BTreeMap;
+
 use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Schema, StructIndex};
 use hollowcast::state::Row;
-use hollowcast::tools::json::FieldComparison;
+use hollowcast::tools::json::{FieldComparison, FieldDifference};
 use hollowcast::tools::{Difference, RecordPair};
 use hollowcast::{Result, State};
+use rayon::prelude::*;
 use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 
@@ -76,13 +79,29 @@ impl<'s> Differences<'s> {
         let record = record_json(state.schema(), printer, name, row)?;
         let key = RecordKey::of(state.schema(), name, &record);
         let (record, fields) = match pair {
-            RecordPair::Changed(before, after) => (None, Some(self.fields(name, before, after)?)),
+            RecordPair::Changed(before, after) => {
+                (None, Some(self.fields(name, before, after)?.into_iter().map(Field::new).collect()))
+            }
             _ => (Some(record), None),
         };
         Ok(RecordDifference { type_name: name, change, key, record, fields })
     }
 
-    fn sort_key(&self, name: &str, pair: RecordPair<'_>) -> Result<Vec<u8>> {
+    /// Returns the number of records that changed in each field, by the path of the field.
+    pub fn field_counts(&self, difference: &Difference<'_>) -> Result<BTreeMap<String, u64>> {
+        let add = |mut counts: BTreeMap<String, u64>, (path, records): (String, u64)| {
+            *counts.entry(path).or_default() += records;
+            counts
+        };
+        let parts = difference.changed.par_iter().try_fold(BTreeMap::new, |counts, (before, after)| {
+            let fields = self.fields(difference.name, *before, *after)?;
+            Ok(fields.into_iter().map(|field| (field.path, 1)).fold(counts, add))
+        });
+        parts.try_reduce(BTreeMap::new, |counts, more| Ok(more.into_iter().fold(counts, add)))
+    }
+
+    /// Returns the bytes by which a record is sorted.
+    pub fn sort_key(&self, name: &str, pair: RecordPair<'_>) -> Result<Vec<u8>> {
         let (state, row) = match pair {
             RecordPair::Added(row) | RecordPair::Changed(_, row) => (self.newer, row),
             RecordPair::Removed(row) => (self.older, row),
@@ -90,13 +109,14 @@ impl<'s> Differences<'s> {
         sort_key(state.held(name).expect("a row belongs to a table of its state"), row)
     }
 
-    fn fields(&self, name: &str, before: Row<'_>, after: Row<'_>) -> Result<Vec<Field>> {
+    /// Returns the fields in which two records of the type called `name` differ.
+    pub fn fields(&self, name: &str, before: Row<'_>, after: Row<'_>) -> Result<Vec<FieldDifference>> {
         let (older, newer) =
             (structure_of(self.older.schema(), name), structure_of(self.newer.schema(), name));
         let fields = before.with_record(|before| {
             after.with_record(|after| self.comparison.differences((older, before), (newer, after)))
         });
-        Ok(fields?.into_iter().map(Field::new).collect())
+        Ok(fields?)
     }
 }
 

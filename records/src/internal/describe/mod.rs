@@ -8,3 +8,4 @@ pub mod fields;
 pub mod holds;
 pub mod notes;
 pub mod rollouts;
+pub mod values;

@@ -40,6 +40,10 @@ async function refreshHeader() {
   } catch {
     parts.innerHTML = '<small id="freshness"><span class="alert">This service does not answer</span></small>';
   }
+  const current = new URL(location);
+  current.searchParams.delete('version');
+  current.hash = '';
+  parts.content.querySelector('[data-current]')?.setAttribute('href', current);
   for (const part of parts.content.children) {
     const shown = document.getElementById(part.id);
     if (shown.innerHTML !== part.innerHTML) shown.innerHTML = part.innerHTML;
@@ -67,6 +71,6 @@ if (live) {
   addEventListener('pageshow', follow);
 }
 
-// A page that waits for something looks again by itself.
+// A page that waits for something looks again by itself, at the address of its link.
 const wait = document.querySelector('[data-again]');
-if (wait) setTimeout(() => location.reload(), wait.dataset.again * 1000);
+if (wait) setTimeout(() => location.replace(wait.querySelector('a')?.href ?? location.pathname + location.search), wait.dataset.again * 1000);

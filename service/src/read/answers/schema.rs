@@ -23,8 +23,11 @@ pub(crate) struct TypeSchema {
     pub(crate) key: Vec<String>,
     /// Number of records.
     pub(crate) records: u64,
-    /// Average size of a record in memory; none until it is measured.
+    /// Average size of a record in the memory of this service; none if there is no record.
     pub(crate) bytes_per_record: Option<f64>,
+    /// Whether the rows are packed, so that they take less memory than the sizes of their fields say.
+    #[serde(skip)]
+    pub(crate) is_packed: bool,
     /// The fields.
     pub(crate) fields: Vec<FieldSchema>,
 }
@@ -41,7 +44,7 @@ pub(crate) struct FieldSchema {
     pub(crate) logical_type: Option<String>,
     /// Whether the value can be null.
     pub(crate) is_optional: bool,
-    /// Memory of all values in bytes; none until it is measured.
+    /// Memory of all values as plain rows, in bytes; none until it is measured.
     pub(crate) bytes: Option<u64>,
     /// Number of distinct stored values; none for numbers, and until it is measured.
     pub(crate) distinct: Option<u64>,

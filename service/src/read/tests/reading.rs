@@ -213,7 +213,7 @@ mod busy {
         let airports = airports();
         let (_state, _datasets, followed) = service(&airports).await;
         let view = followed.current().unwrap();
-        until(|| view.counted_schema().unwrap().types[0].bytes_per_record.is_some()).await;
+        until(|| view.counted_schema().unwrap().types[0].fields[0].bytes.is_some()).await;
         let schema = view.counted_schema().unwrap();
         let [airport] = &schema.types[..] else { panic!("one type") };
         assert_eq!((airport.name.as_str(), &airport.key[..]), ("Airport", &["icao".to_owned()][..]));
