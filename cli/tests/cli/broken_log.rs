@@ -95,8 +95,9 @@ fn serve_works_with_a_log_at_the_limit_for_the_size_of_files() {
 #[test]
 fn a_log_filter_that_is_empty_or_for_another_program_hides_no_warnings() {
     let sandbox = Sandbox::new();
-    sandbox.publish("1.csv", "icao\nEDDF\n", &["--type", "Airport", "--key", "icao"]).succeeds();
-    for (filter, expected) in [("", "INFO listening on"), ("shop=debug", "WARN without a token")] {
+    for (filter, expected) in
+        [("", "INFO listening on"), ("shop=debug", "WARN airports: the first refresh failed")]
+    {
         let mut command = sandbox.command("serve");
         command.arg("--listen=127.0.0.1:0").env("RUST_LOG", filter);
         Service::spawn(&sandbox, "serve", &mut command).logs(expected);

@@ -133,6 +133,7 @@ mod busy {
 
 mod slow {
     use std::cmp::Ordering;
+    use std::io::{Read, Write};
 
     use hollowcast::environment::{Random, SeededRandom};
 
@@ -203,7 +204,7 @@ mod slow {
             }
             publish(&self.sandbox, &self.items, &[]);
             self.version += 1;
-            if self.version % 25 == 0 {
+            if self.version.is_multiple_of(25) {
                 // This instance begins with a new base, while the other one gathers changes and compacts them.
                 self.sandbox.run("snapshot", &[]).succeeds();
                 self.instances[1] = serve(&self.sandbox, &format!("packed-{}", self.version), &[]);
@@ -274,6 +275,36 @@ mod slow {
                 shop.check_search(key != "--no-key");
             }
         }
+    }
+
+    #[test]
+    fn the_history_of_a_large_record_ends_early() {
+        let sandbox = Sandbox::new();
+        // JSON takes six bytes for each of these characters, so the old and the new value have 12 MB together.
+        for (letter, options) in [("\u{1}", &ITEM[..]), ("\u{2}", &[]), ("\u{3}", &[]), ("\u{4}", &[])] {
+            publish(&sandbox, &[json!({"id": 1, "name": letter.repeat(1_000_000)})], options);
+        }
+        let service = serve(&sandbox, "history", &[]);
+        awaits(&service, 4);
+        let answer = service.get("/api/airports/Item/1/history");
+        let history: Value = serde_json::from_str(answer.split_once("\r\n\r\n").unwrap().1).unwrap();
+        assert_eq!(history["is_complete"], false);
+        assert!(history["changes"].as_array().unwrap().len() <= 2);
+    }
+
+    #[test]
+    fn web_pages_that_nobody_reads_hold_memory() {
+        let sandbox = Sandbox::new();
+        // HTML takes five bytes for each of these characters, so the page of the record has 36 MB.
+        publish(&sandbox, &[json!({"id": 1, "notes": vec!["&".repeat(4_000); 1_800]})], &ITEM);
+        let service = serve(&sandbox, "unread", &[]);
+        awaits(&service, 1);
+        let (mut unread, mut status) = (service.connect(), [0; 12]);
+        unread.write_all(b"GET /airports/Item/1 HTTP/1.0\r\n\r\n").unwrap();
+        unread.read_exact(&mut status).unwrap();
+        assert!(status.ends_with(b"200"));
+        assert_eq!(&service.get("/airports/Item/1")[9..12], "503");
+        assert_eq!(&service.get("/airports")[9..12], "200");
     }
 
     #[test]

@@ -26,12 +26,12 @@ fn a_change_is_shown_wherever_it_lies_in_a_list_or_a_text() {
                 json!([{ "since": 1, "note": words }, { "since": 1, "note": format!("{words}{end}") }]);
             vec![json!({ "id": "a", "list": list, "text": format!("{word}{end}{word}") })]
         };
-        let (_shop, scene) = Scene::of(&[release("before"), release("since")]).await?;
+        let (_shop, scene) = Scene::of(&[release("before"), release("later")]).await?;
         scene.shows("/shop/diff/1/2", ".place", "list[1].note").await?;
         assert_eq!(sides(&scene).await?.len(), 2);
         for path in ["/shop/diff/1/2", "/shop/Item/a?history=all"] {
             scene.shows(path, "del", "before").await?;
-            assert_eq!([scene.texts("del").await?, scene.texts("ins").await?], [["before"; 2], ["since"; 2]]);
+            assert_eq!([scene.texts("del").await?, scene.texts("ins").await?], [["before"; 2], ["later"; 2]]);
         }
         scene.check("history").await
     });

@@ -118,7 +118,7 @@ fn an_open_page_tells_of_a_pin_and_leads_to_a_new_version() {
         shop.publish([2]).await?;
         tells("See version 2").await?;
         scene.follow("See version 2").await?;
-        assert_eq!(scene.texts("#version").await?, ["Version 2."]);
+        assert_eq!(scene.texts("#version").await?, ["Version 2 is served here."]);
 
         scene.shows("/shop", ".answer", "Consumers follow the newest version").await?;
         shop.pin("", 2).await?;

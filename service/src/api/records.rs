@@ -16,7 +16,7 @@ use super::extract::{AtVersion, Json, Path, Query, limit};
 use super::key_list::KeyList;
 use super::revision::{KnownVersions, numbered, tagged};
 use crate::read::answers::{RecordHistory, RecordPage};
-use crate::read::{Charge, ReadError, RecordQuery, VersionParameter, View, Visible};
+use crate::read::{Charge, LargeAnswer, ReadError, RecordQuery, VersionParameter, View, Visible};
 
 /// The longest time of a search. It ends with the records found so far.
 const SEARCH_TIME: Duration = Duration::from_secs(2);
@@ -205,9 +205,10 @@ pub(super) async fn batch(
 pub(super) async fn history(
     datasets: Visible,
     Path(RecordPlace { dataset, type_name, key }): Path<RecordPlace>,
-) -> Result<axum::Json<RecordHistory>, ApiError> {
+) -> Result<impl IntoResponse, ApiError> {
     let deadline = Instant::now() + HISTORY_TIME;
-    Ok(axum::Json(datasets.find(&dataset)?.with_history()?.history(&type_name, &key, deadline).await?))
+    let history = datasets.find(&dataset)?.with_history()?.history(&type_name, &key, deadline).await?;
+    Ok(json(Bytes::from_owner(LargeAnswer::json(&history)?)))
 }
 
 /// Returns a version of a dataset, the current one without waiting.

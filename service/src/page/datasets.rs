@@ -1,5 +1,6 @@
 //! The front page: is anything old, held or refused, and what happened?
 
+use hollowcast_records::internal::shell::quoted;
 use maud::{Markup, html};
 
 use super::address::Address;
@@ -178,7 +179,7 @@ fn nothing(sources: &[String]) -> Markup {
         div.blank data-again="5" {
             p { strong { "Nothing has been published under " bdi { (place) } " yet." } }
             p.soft { "A dataset appears here as soon as it has a version. To publish your first dataset:" }
-            pre tabindex="0" { "hollowcast publish " (place) "/airports airports.csv --type Airport --key icao" }
+            pre tabindex="0" { "hollowcast publish " (quoted(place)) "/airports airports.csv --type Airport --key icao" }
         }
     }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use axum::http::{StatusCode, header::RETRY_AFTER};
 use axum::response::{IntoResponse, Response};
+use hollowcast_records::internal::shell::quoted;
 use maud::{Markup, html};
 
 use super::address::Address;
@@ -12,6 +13,8 @@ use super::subject::{Page, Subject, Tab};
 use super::table::link;
 use super::text::{self, message};
 use crate::read::ReadError;
+
+const NO_MEMORY: &str = "Not enough memory for this page";
 
 /// A page that tells an error, with its status.
 pub(super) struct Failure {
@@ -72,6 +75,11 @@ impl Failure {
         };
         let frame = Frame { trail: vec![(heading.to_owned(), Address::front())], live: html! {}, json: None };
         Self { status, retry_after: None, page: frame.around(content) }
+    }
+
+    /// A finished page for which the budget of answers has no room.
+    pub(super) fn unsent(error: &ReadError) -> Self {
+        Self { retry_after: error.retry_after(), ..Self::plain(error.status(), NO_MEMORY, html! { (error) }) }
     }
 
     fn told(subject: &Subject, error: &ReadError, told: Told) -> Self {
@@ -136,7 +144,7 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
         ReadError::Damaged(reason) => {
             let help = html! {
                 pre tabindex="0" { (message(reason)) }
-                p { "To see what is missing: " code { "hollowcast verify " (subject.dataset.url) } }
+                p { "To see what is missing: " code { "hollowcast verify " (quoted(&subject.dataset.url)) } }
             };
             told("Damaged data", html! { "This page cannot be shown." (still) }, help)
         }
@@ -160,8 +168,7 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
             told("This instance serves only one partition", message(&super::events::sentence(reason)), none)
         }
         ReadError::TooSlow { .. } => told("The search timed out", html! { (error) }, none),
-        ReadError::TooLarge { .. } => told("The answer is too large", html! { (error) }, none),
-        ReadError::NoMemory => told("The service is busy", html! { (error) }, none),
+        ReadError::TooLarge { .. } | ReadError::NoMemory => told(NO_MEMORY, html! { (error) }, none),
         error => told("Invalid request", message(&error.to_string()), none),
     }
 }
@@ -186,7 +193,7 @@ fn first_start(subject: &Subject) -> Told {
             html! { "Nothing has been published here yet." },
             html! {
                 p { "To publish the first version:" }
-                pre tabindex="0" { "hollowcast publish " (dataset.url) " records.csv --type Record --key id" }
+                pre tabindex="0" { "hollowcast publish " (quoted(&dataset.url)) " records.csv --type Record --key id" }
             },
         ),
     };

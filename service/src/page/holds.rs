@@ -30,7 +30,7 @@ pub(super) fn standing(subject: &Subject) -> Markup {
     html! {
         div.standing id="version" {
             @if version == current.version {
-                p.soft { "Version " (version) @if newest > version { " is served here. The newest is version " (newest) } "." }
+                p.soft { "Version " (version) " is served here." @if newest > version { " The newest is version " (newest) "." } }
             } @else {
                 div.notice {
                     p { "You are viewing version " (version) ". The current version is " (current.version) "." }

@@ -46,8 +46,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::Router;
+use axum::body::{Bytes, to_bytes};
 use axum::extract::Query;
-use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS};
+use axum::http::header::{
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
+};
 use axum::http::{HeaderValue, StatusCode, Uri};
 use axum::middleware::map_response;
 use axum::response::{IntoResponse, Redirect, Response};
@@ -61,7 +64,7 @@ use self::visit::{Format, Parameters, Visit};
 use self::words::Clock;
 use crate::api::numbered;
 use crate::read::answers::{RecordHistory, RecordPage};
-use crate::read::{Datasets, Guarded, ReadError, RecordQuery, View, Visible};
+use crate::read::{Datasets, Guarded, LargeAnswer, ReadError, RecordQuery, View, Visible};
 
 /// Only files of this server, and nothing inline.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; img-src data:; connect-src 'self'; \
@@ -90,8 +93,20 @@ pub fn router(datasets: Datasets) -> Router {
         .route("/{dataset}/{type}/{key}", get(record))
         .fallback(elsewhere)
         .with_state(Guarded::new(datasets))
+        .layer(map_response(charge))
         .merge(assets::router())
         .layer(map_response(protect))
+}
+
+/// Counts a page against the budget of answers until it has been sent. A download has counted itself.
+async fn charge(response: Response) -> Result<Response, Failure> {
+    if response.headers().get(CONTENT_TYPE).is_none_or(|kind| !kind.as_bytes().starts_with(b"text/html")) {
+        return Ok(response);
+    }
+    let ((head, body), mut page) = (response.into_parts(), LargeAnswer::new());
+    page.text = to_bytes(body, usize::MAX).await.expect("a page is in memory").into();
+    page.charge().map_err(|error| Failure::unsent(&error))?;
+    Ok(Response::from_parts(head, Bytes::from_owner(page).into()))
 }
 
 async fn protect(mut response: Response) -> Response {

@@ -1,5 +1,6 @@
 //! The parts that all pages of a dataset share: heading, answer, notices and tabs.
 
+use hollowcast_records::internal::shell::quoted;
 use maud::{Markup, html};
 
 use super::address::{Address, fits_path};
@@ -162,7 +163,7 @@ impl Subject {
             @if problem.is_damaged {
                 div.notice.removed {
                     p { "Newer data is damaged in the store and was not opened." (still) }
-                    p { "To see what is missing: " code { "hollowcast verify " (self.dataset.url) } }
+                    p { "To see what is missing: " code { "hollowcast verify " (quoted(&self.dataset.url)) } }
                     small { (text::message(&problem.message)) }
                 }
             } @else {

@@ -109,6 +109,6 @@ fn cell(value: &RawValue) -> Markup {
 /// Links to the page of a record.
 pub(super) fn link(address: &Address, key: &str) -> Markup {
     // A mark is no text, so a key of white space would leave the link without a name.
-    let label = key.trim().is_empty().then(|| format!("The key {key:?}"));
+    let label = (!key.is_empty() && key.trim().is_empty()).then(|| format!("The key {key:?}"));
     html! { a.key href=(address) aria-label=[label] { bdi { (text::cut(key, 60)) } } }
 }

@@ -6,6 +6,9 @@ use maud::{Markup, html};
 
 use super::json;
 
+/// A character that is repeated more often gets one mark with a count.
+const MOST_MARKS: usize = 3;
+
 /// Shows at most `limit` characters of a text.
 pub(super) fn cut(text: &str, limit: usize) -> Markup {
     let shown = json::start(text, limit);
@@ -14,20 +17,23 @@ pub(super) fn cut(text: &str, limit: usize) -> Markup {
 
 /// Shows a part of a text. A character that nobody would see gets a mark, which is not copied with the text.
 pub(super) fn part(text: &str, range: Range<usize>) -> Markup {
-    let characters = text[range.clone()].char_indices().map(|(at, character)| (range.start + at, character));
-    let mut plain = range.start;
-    let mut pieces = Vec::new();
-    for (at, character) in characters {
-        let end = at + character.len_utf8();
+    let (mut plain, mut end, mut pieces) = (range.start, range.start, Vec::new());
+    while let Some(character) = text[end..range.end].chars().next() {
+        let at = end;
+        end = range.end - text[at..range.end].trim_start_matches(character).len();
+        let count = (end - at) / character.len_utf8();
         let is_word = |neighbour: Option<char>| neighbour.is_some_and(|neighbour| neighbour != ' ');
+        let is_between_words =
+            || is_word(text[..at].chars().next_back()) && is_word(text[end..].chars().next());
         let mark = match character {
-            ' ' if is_word(text[..at].chars().next_back()) && is_word(text[end..].chars().next()) => continue,
+            ' ' if count == 1 && is_between_words() => continue,
             ' ' => "·".to_owned(),
             '\n' | '\r' | '\t' => character.escape_default().to_string(),
             _ if is_invisible(character) => format!("U+{:04X}", u32::from(character)),
             _ => continue,
         };
-        pieces.push(html! { (&text[plain..at]) span.blank-mark data-mark=(mark) { (character) } });
+        let mark = if count > MOST_MARKS { format!("{mark}×{count}") } else { mark.repeat(count) };
+        pieces.push(html! { (&text[plain..at]) span.blank-mark data-mark=(mark) { (&text[at..end]) } });
         plain = end;
     }
     html! { @for piece in pieces { (piece) } (&text[plain..range.end]) }
@@ -59,8 +65,14 @@ mod tests {
 
     #[test]
     fn only_spaces_between_words_have_no_mark() {
-        let marks = |text| cut(text, 99).into_string().matches("data-mark").count();
-        assert_eq!(["a b", " ", "a ", "a  b", "a\u{a0}b", "a\tb\n"].map(marks), [0, 1, 1, 2, 1, 2]);
+        let marks = |text| {
+            let html = cut(text, 99).into_string();
+            html.split("data-mark=\"").skip(1).filter_map(|rest| rest.split('"').next()).collect::<String>()
+        };
+        assert_eq!(
+            ["a b", " ", "a ", "a  b", "a     ", "a\u{a0}b", "a\tb\n"].map(marks),
+            ["", "·", "·", "··", "·×5", "U+00A0", r"\t\n"]
+        );
     }
 
     #[test]

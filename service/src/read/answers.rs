@@ -312,7 +312,7 @@ pub struct RecordHistory {
     pub changes: Vec<RecordChange>,
     /// The oldest version that is kept, or the oldest searched one if the version before it is not loadable.
     pub oldest: u64,
-    /// Whether all versions back to `oldest` were searched. Otherwise the time ended, and older changes are missing.
+    /// Whether all versions back to `oldest` were searched. Otherwise time or memory ran out, and older changes are missing.
     pub is_complete: bool,
 }
 

@@ -8,7 +8,8 @@ use serde::Serialize;
 
 use super::ReadError;
 
-/// The memory for pages, batches, comparisons and downloads, from when they are printed until they have been sent.
+/// The memory for pages, batches, comparisons, histories and downloads, from when they are printed until they have
+/// been sent.
 pub(super) static ANSWERS: Budget = Budget::new(64 << 20);
 /// The memory with which searches and comparisons find their records. A client that does not read its answer holds
 /// none of it, so requests can wait for it.

@@ -10,10 +10,11 @@ use hollowcast_records::Field;
 use hollowcast_records::ingest::KeyParser;
 
 use super::answers::{Change, RecordChange, RecordHistory};
+use super::budget::ANSWERS;
 use super::view::raw_json;
 use super::{Followed, ReadError};
 
-/// Reads the changes of a record until `deadline`.
+/// Reads the changes of a record until `deadline`, or until the memory for answers runs out.
 pub(super) async fn of(
     followed: &Followed,
     type_name: &str,
@@ -35,10 +36,8 @@ pub(super) async fn of(
         let history = History::open_beside(followed.dataset(), options, current).await?;
         read_all(history.changes_by(type_name, bytes)?, &mut found).await
     };
-    let (is_complete, gap) = match tokio::time::timeout_at(deadline.into(), read).await {
-        Ok(read) => (true, read?),
-        Err(_) => (false, None),
-    };
+    let end = tokio::time::timeout_at(deadline.into(), read).await.unwrap_or(Ok(End::Early))?;
+    let is_complete = !matches!(end, End::Early);
     if found.is_empty() && is_complete {
         return Err(ReadError::UnknownKey { type_name: type_name.to_owned(), key: key.to_owned() });
     }
@@ -49,19 +48,44 @@ pub(super) async fn of(
         message: entry.message,
         change: change(entry.change),
     });
-    let oldest = gap.map_or_else(|| followed.past.oldest(), |gap| gap.next().0);
+    let oldest = match end {
+        End::Gap(gap) => gap.next().0,
+        End::Oldest | End::Early => followed.past.oldest(),
+    };
     Ok(RecordHistory { changes: changes.collect(), oldest, is_complete })
 }
 
-/// Returns the gap at which the history ends, if any.
-async fn read_all(
-    mut changes: Changes<'_>,
-    found: &mut Vec<HistoryEntry>,
-) -> hollowcast::Result<Option<Version>> {
+/// Where a history ends.
+enum End {
+    Oldest,
+    /// At a version that cannot be loaded.
+    Gap(Version),
+    /// Where time or memory ran out.
+    Early,
+}
+
+async fn read_all(mut changes: Changes<'_>, found: &mut Vec<HistoryEntry>) -> hollowcast::Result<End> {
+    let mut memory = ANSWERS.charge();
     while let Some(entry) = changes.next().await? {
+        // The answer copies each change.
+        if memory.add(2 * bytes_of(&entry)).is_err() {
+            return Ok(End::Early);
+        }
         found.push(entry);
     }
-    Ok(changes.gap())
+    Ok(changes.gap().map_or(End::Oldest, End::Gap))
+}
+
+fn bytes_of(entry: &HistoryEntry) -> usize {
+    let values = match &entry.change {
+        Found::Added(record) | Found::Removed(record) | Found::Oldest(record) => record.len(),
+        Found::Changed(fields) => {
+            let texts =
+                fields.iter().flat_map(|field| field.older.iter().chain(&field.newer).chain([&field.path]));
+            size_of_val(&fields[..]) + texts.map(String::len).sum::<usize>()
+        }
+    };
+    size_of_val(entry) + entry.writer.len() + entry.message.len() + values
 }
 
 fn change(found: Found) -> Change {

@@ -20,8 +20,9 @@ fn an_address_beyond_loopback_needs_a_token_or_consent() {
         RunResult::from(command.run_to_end())
     };
     let (open, advice) = (["--check", "--listen=0.0.0.0:0"], [TOKEN, "--allow-anonymous"]);
-    run(&open[1..], &[]).fails(2, &advice);
-    for address in ["--listen=[::]:0", "--listen=192.0.2.1:80"] {
+    // No machine has this address, so even a service without the check could not listen.
+    run(&["--listen=192.0.2.1:0"], &[]).fails(2, &advice);
+    for address in ["--listen=[::]:0", open[1]] {
         run(&["--check", address, "--hosts=data.example"], &[]).fails(2, &advice);
     }
     for address in ["--listen=127.0.0.2:0", "--listen=[::1]:0", "--listen=[::ffff:127.0.0.1]:0"] {

@@ -31,7 +31,7 @@ mod busy {
     use super::*;
 
     #[test]
-    fn a_record_names_a_pin_only_if_its_value_differs_and_the_token_may_know() {
+    fn a_record_tells_of_another_value_only_if_it_differs_and_the_token_may_know() {
         let sandbox = Sandbox::new();
         for rows in
             ["a,Old\nb,Same\nc,Back\n", "a,Secret\nb,Same\nc,Forth\n", "a,Secret\nb,Same\nc,Back\nd,New\n"]
@@ -50,12 +50,9 @@ mod busy {
                 if body.contains(words) { Ok(body) } else { Err(body) }
             })
         };
-        shows(
-            "/prices",
-            "historian",
-            &run(&["status", "data/prices", "--json"]).json()["findings"][0]["message"].as_str().unwrap()
-                [1..],
-        );
+        let status = run(&["status", "data/prices", "--json"]).json();
+        let finding = &status["findings"][0]["message"].as_str().unwrap()[1..];
+        shows("/prices", "historian", &finding.replacen('`', "<code>", 1).replacen('`', "</code>", 1));
         for (key, differs) in [("a", true), ("b", false), ("c", false), ("d", true)] {
             let page = port.awaits(&format!("/prices/Item/{key}?history=all"), "historian", 200).body;
             assert_eq!(

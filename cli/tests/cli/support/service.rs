@@ -43,14 +43,19 @@ impl Service {
         wait_for(text, || self.get(path));
     }
 
-    /// Returns the answer to a GET request.
-    pub(crate) fn get(&self, path: &str) -> String {
+    pub(crate) fn connect(&self) -> TcpStream {
         let log = self.log();
         // The URL of a dataset has a path.
         let mut places = log.split("http://").skip(1).filter_map(|rest| rest.split_whitespace().next());
         let address = places.find(|place| !place.contains('/')).expect("an address");
-        let mut connection = TcpStream::connect(address).unwrap();
+        let connection = TcpStream::connect(address).unwrap();
         connection.set_read_timeout(Some(PATIENCE)).unwrap();
+        connection
+    }
+
+    /// Returns the answer to a GET request.
+    pub(crate) fn get(&self, path: &str) -> String {
+        let mut connection = self.connect();
         write!(connection, "GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").unwrap();
         let mut answer = String::new();
         connection.read_to_string(&mut answer).unwrap();
