@@ -82,11 +82,7 @@ func (t *Table) finder(from *Table) func(Record) (Record, bool) {
 				key = binary.LittleEndian.AppendUint64(key, value.bits)[:len(key)+(typ.width+7)/8]
 			}
 		}
-		// A new seed moves keys between the parts.
-		if hash := xxh3.Hash(key, t.seed); rangeOf(hash, t.rangeCount) == t.rangeIndex {
-			return t.find(hash, key)
-		}
-		return Record{}, false
+		return t.find(xxh3.Hash(key, t.seed), key)
 	}
 }
 

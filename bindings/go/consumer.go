@@ -63,8 +63,8 @@ type Status struct {
 	Err error
 	// MappedBytes is the size of all mapped files, also those of old states that are not collected yet.
 	MappedBytes int64
-	// UnfilledFields has the fields that the program names and the state does not fill. They read as null, 0 or another
-	// default. A program names fields by [Require], generated code, an index, a [Field], or a struct that it decodes.
+	// UnfilledFields has the fields that the program names and the state does not fill.
+	// A program names fields by [Require], generated code, an index, a [Field], or a struct that it decodes.
 	UnfilledFields FieldNames
 }
 

@@ -100,9 +100,9 @@ func TestLookupsDoNotAllocate(t *testing.T) {
 	equal(t, allocations, 0)
 }
 
-func TestMistakesFindNothing(t *testing.T) {
+func TestImpossibleKeysAndUnknownNamesFindNothing(t *testing.T) {
 	state := movies(t).Open(hollowcast.HashIndex("by_genre", "Movie", "genres")).State()
-	for _, key := range [][]any{nil, {"1"}, {1.0}, {nil}, {1, 1}, {true}, {uint64(1<<63 + 1)}, {hollowcast.Value{}}} {
+	for _, key := range [][]any{{"one"}, {1.5}, {nil}, {uint64(1<<63 + 1)}, {hollowcast.Value{}}} {
 		if _, ok := state.Table("Movie").Get(key...); ok {
 			t.Errorf("%v finds a record", key)
 		}
@@ -110,8 +110,6 @@ func TestMistakesFindNothing(t *testing.T) {
 	_, ok := state.Table("Film").Get(1)
 	equal(t, ok, false)
 	equal(t, len(slices.Collect(state.Table("Film").All())), 0)
-	equal(t, len(slices.Collect(state.Index("by_year").Range(nil, nil))), 0)
-	equal(t, len(slices.Collect(state.Index("by_genre").StartingWith("d"))), 0)
 	equal(t, len(slices.Collect(state.Index("by_genre").Find("drama"))), 2)
 	record, _ := state.Table("Movie").Get(1)
 	for _, name := range []string{"year", "title.x", ""} {

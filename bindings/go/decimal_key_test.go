@@ -22,7 +22,7 @@ func TestSearchesForDecimalsAgreeWithFind(t *testing.T) {
 	t.Setenv("HOLLOWCAST_STATE_DIR", filepath.Join(folder, "state"))
 	equal(t, os.WriteFile(file, []byte(rows), 0o600), nil)
 	run(t, "publish", url, "Item="+file, "--key=id", "--column=price=decimal")
-	consumer, err := hollowcast.Open(t.Context(), url, hollowcast.Strict(), hollowcast.SortedIndex("one", "Item", "price"),
+	consumer, err := hollowcast.Open(t.Context(), url, hollowcast.SortedIndex("one", "Item", "price"),
 		hollowcast.SortedIndex("first", "Item", "price", "id"), hollowcast.HashIndex("hash", "Item", "price"),
 		hollowcast.IntervalIndex("points", "Item", "price", "price"))
 	equal(t, err, nil)
@@ -61,9 +61,10 @@ func TestSearchesForDecimalsAgreeWithFind(t *testing.T) {
 	finds(first.Range([]any{19, 12}, []any{19.9, 13}), 12)
 	finds(one.StartingWith(19), 11)
 	finds(first.StartingWith(19), 11)
-	for _, misfit := range []any{"cheap", "", "-", "1.2.3", "1e", "1e1000", true} {
-		contains(t, panicOf(func() { one.Get(misfit) }), "does not fit")
+	for _, misfit := range []any{"cheap", "", "-", "1.2.3", "1e", "1e1000"} {
+		equal(t, idLines(one.Find(misfit)), "")
 	}
+	contains(t, panicOf(func() { one.Get(true) }), "but got a bool")
 	equal(t, hollowcast.Allocations(func() { one.Get(hollowcast.Decimal("-19.90")) }), 0)
 }
 

@@ -4,13 +4,18 @@ import (
 	"cmp"
 	"encoding"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"strconv"
 
 	"hollowcast/internal/jsonfields"
 )
 
-// Decode copies the record into a struct or map, by the rules of [json.Unmarshal]. A null field leaves its target as it is.
+// Decode copies the record into a struct or map, by the rules of [json.Unmarshal], but it never invents a value.
+//
+// Pointers, slices, maps, interfaces and types such as sql.NullInt64 are optional: they become nil or invalid if their
+// field is null, or if the version lacks it. For all other types, a field that the version lacks is an [ErrInvalid]. So
+// is a null, except in a string, which becomes empty. No field keeps the value that the target had before.
 //
 // A [time.Time] or [time.Duration] gets what [Value.Time] or [Value.Duration] returns, if the field has such a logical
 // type. A [time.Time] also reads a plain text with a date, or with a timestamp without a zone, as UTC. A float can get
@@ -46,6 +51,10 @@ func throughJSON(v Value, target reflect.Value) error {
 }
 
 func decodeStoredJSON(v Value, target reflect.Value) error {
+	// An interface may hold a pointer to the real target.
+	if target.Kind() != reflect.Interface || target.Elem().Kind() != reflect.Pointer {
+		target.SetZero()
+	}
 	return json.Unmarshal(v.Bytes(), target.Addr().Interface())
 }
 
@@ -73,14 +82,6 @@ func orNull(decode decoder) decoder {
 		}
 		return decode(v, target)
 	}
-}
-
-// decodeNull handles a null in a list or map, whose target is zero.
-func decodeNull(target reflect.Value) error {
-	if own, ok := target.Addr().Interface().(json.Unmarshaler); ok {
-		return own.UnmarshalJSON([]byte("null"))
-	}
-	return nil
 }
 
 // anyDecoder chooses the Go type as encoding/json does.
@@ -153,12 +154,19 @@ func entriesDecoder(stored *valueType, typ reflect.Type) decoder {
 	fields := jsonfields.Visible(typ)
 	plans := make([]*plan, len(fields))
 	for at, field := range fields {
-		plans[at] = structPlan(stored, typ, []step{newStep(member{slot: value}, typ, field)})
+		plans[at] = structPlan(stored, typ, []step{newStep(entry, member{slot: value}, typ, field)})
 	}
 	return func(v Value, target reflect.Value) (first error) {
+		target.SetZero()
+		isFound := make([]bool, len(fields))
 		for entry := range v.All() {
 			if at := fieldNamed(fields, entry.Record().read(key).Text()); at >= 0 {
-				first = cmp.Or(first, plans[at].run(entry, target))
+				isFound[at], first = true, cmp.Or(first, plans[at].run(entry, target))
+			}
+		}
+		for at, field := range fields {
+			if first == nil && !isFound[at] && !field.MayLack && !field.IsOpaque && nullRuleOf(field.Type) == refusesNull {
+				first = &valueError{problem: fmt.Sprintf("has no entry %s; use *%v instead", field.Name, field.Type)}
 			}
 		}
 		return first
@@ -174,9 +182,7 @@ type mapFiller struct {
 
 func newMapFiller(target reflect.Value, size int, setKey func(string, reflect.Value) error) mapFiller {
 	typ := target.Type()
-	if target.IsNil() {
-		target.Set(reflect.MakeMapWithSize(typ, size))
-	}
+	target.Set(reflect.MakeMapWithSize(typ, size))
 	return mapFiller{target, reflect.New(typ.Key()).Elem(), reflect.New(typ.Elem()).Elem(), setKey, nil}
 }
 

@@ -55,12 +55,18 @@ func mixedRecords(t *testing.T) []*hollowcast.Table {
 	return plainAndPacked(h)
 }
 
-// decodesLikeJSON compares Decode with encoding/json, and tells whether the record fits the target.
+// decodesLikeJSON compares Decode with encoding/json, and tells whether the record fits the target. Only Decode
+// refuses to invent a value, which answers_test.go checks.
 func decodesLikeJSON(t *testing.T, record hollowcast.Record, text []byte, target func() any) bool {
 	t.Helper()
 	found, expected := target(), target()
 	err, expectedErr := record.Decode(found), json.Unmarshal(text, expected)
-	if (err == nil) != (expectedErr == nil) || err == nil && !reflect.DeepEqual(found, expected) {
+	if errors.Is(err, hollowcast.ErrInvalid) {
+		// An array of another length still gets the first elements, and nothing is written behind it.
+		isArray := strings.Contains(err.Error(), "elements, which do not fit") && expectedErr == nil
+		equal(t, !isArray || reflect.DeepEqual(found, expected), true)
+		return false
+	} else if (err == nil) != (expectedErr == nil) || err == nil && !reflect.DeepEqual(found, expected) {
 		t.Errorf("%T of record %v: found %+v (%v), expected %+v (%v)", found, record.Field("id"), found, err, expected, expectedErr)
 	}
 	return err == nil
@@ -104,7 +110,7 @@ func TestEachFieldDecodesIntoEachTypeLikeJSON(t *testing.T) {
 	equal(t, fitting > 1000, true)
 }
 
-func TestDecodeKeepsAndEmbedsLikeJSON(t *testing.T) {
+func TestDecodeEmbedsLikeJSON(t *testing.T) {
 	type Left struct{ Small, Wide, ID float64 }
 	type right struct {
 		Small int
@@ -124,9 +130,7 @@ func TestDecodeKeepsAndEmbedsLikeJSON(t *testing.T) {
 	tables := mixedRecords(t)
 	for _, record := range recordsOf(tables) {
 		text := []byte(asJSON(t, record))
-		equal(t, decodesLikeJSON(t, record, text, func() any {
-			return &filled{Text: new(string), Preset: "kept", ByName: map[string]int{"kept": 1}, Numbers: []int{9, 9, 9, 9}}
-		}), true)
+		equal(t, decodesLikeJSON(t, record, text, func() any { return &filled{Text: new(string), Flag: true} }), true)
 		equal(t, decodesLikeJSON(t, record, text, func() any { return new(struct{ *right }) }), false)
 	}
 	for _, table := range tables {

@@ -41,6 +41,12 @@ func (d destination) bytes(count int, size uintptr) []byte {
 // text is for copyText, whose types all have the kind string.
 func (d destination) text() *string { return (*string)(d.address) }
 
+// clearPointer sets a pointer or a map to nil. Both are one word.
+func (d destination) clearPointer() { *(*unsafe.Pointer)(d.address) = nil }
+
+// clearSlice sets a slice to nil. All slices have the same header.
+func (d destination) clearSlice() { *(*[]byte)(d.address) = nil }
+
 // setAny sets an interface without methods. All of these have the same layout, whatever their names.
 func (d destination) setAny(value any) { *(*any)(d.address) = value }
 

@@ -11,6 +11,8 @@ import (
 // Its methods take values that are not null. Like encoding/json, they go on after an error, and return the first.
 type filler struct {
 	texts textBatch
+	// nulls is a stack with the steps that wait for the end of their struct; see [gaps].
+	nulls []*step
 
 	// section is the file of a packed row, of which nothing is trusted. It is nil for plain words, which the agent or
 	// [Value.check] has verified. Only packed rows need the other fields.
@@ -33,8 +35,10 @@ func (p *plan) run(v Value, target reflect.Value) error {
 	switch p = p.resolved(); {
 	case p.action == callDecoder:
 		return p.decode(v, target)
-	case p.action == fillStruct && len(p.steps) == 0:
-		p.setNumbers(v.Record(), destinationOf(target))
+	case p.action == fillStruct && len(p.steps) == 0 && p.gaps == nil:
+		if null := p.setNumbers(v.Record(), destinationOf(target)); null != nil {
+			return null.refusedNull()
+		}
 		return nil
 	}
 	f := fillers.Get().(*filler)
@@ -46,6 +50,7 @@ func (p *plan) run(v Value, target reflect.Value) error {
 // finish sets the last strings, and returns the filler to its pool. After a panic of a decoder, it is not used again.
 func (f *filler) finish() {
 	f.texts.flush()
+	f.nulls = f.nulls[:0]
 	if max(cap(f.texts.bytes), cap(f.data.bytes), cap(f.unpacked.file.bytes)) <= largestPooledRow {
 		fillers.Put(f)
 	}
@@ -106,16 +111,24 @@ func (f *filler) text(file *mapping, start uint64, size uint32, to destination) 
 
 func (f *filler) members(p *plan, r Record, to destination) error {
 	pointersAt := r.at + 8*int(r.words)
-	p.setNumbers(r, to)
 	var first firstError
+	if null := p.setNumbers(r, to); null != nil {
+		first.note(null, null.refusedNull())
+	}
+	if p.gaps != nil {
+		f.openGaps(p, to)
+	}
 	f.depth++
 	for at := range p.steps {
 		step := &p.steps[at]
 		if step.pointer < 0 {
-			first.note(step, f.member(step, r, to.field(step.offset)))
-		} else if step.pointer < int(r.pointers) {
+			f.member(step, r, to, &first)
+		} else if step.pointer >= int(r.pointers) {
+			f.null(step, to, &first)
+		} else {
 			switch v := pointerAt(step.plan.stored, r.file, pointersAt+8*step.pointer); {
 			case v.typ == nil:
+				f.null(step, to, &first)
 			case step.plan.action == copyText:
 				f.text(v.file, v.bits, v.size, to.field(step.offset))
 			default:
@@ -124,25 +137,47 @@ func (f *filler) members(p *plan, r Record, to destination) error {
 		}
 	}
 	f.depth--
+	if p.gaps != nil {
+		return f.closeGaps(p, to, &first)
+	}
 	return first.within(p.typ)
 }
 
-// member runs any step.
-func (f *filler) member(step *step, r Record, to destination) error {
+// member runs any step. to is the struct.
+func (f *filler) member(step *step, r Record, to destination, first *firstError) {
 	if step.hasTwin {
 		f.texts.flush()
 	}
-	v := step.from.of(r)
-	if v.IsNull() || step.skipsZero && v.bits == 0 {
-		return nil
+	if v := step.from.of(r); v.IsNull() {
+		f.null(step, to, first)
+	} else if !step.skipsZero || v.bits != 0 {
+		first.note(step, f.value(step.plan, v, to.field(step.offset)))
 	}
-	return f.value(step.plan, v, to)
+}
+
+// null handles a step whose member is null. to is the struct.
+func (f *filler) null(step *step, to destination, first *firstError) {
+	switch to := to.field(step.offset); step.onNull {
+	case clearText:
+		*to.text() = ""
+	case clearPointer:
+		to.clearPointer()
+	case clearSlice:
+		to.clearSlice()
+	case callDecodeNull:
+		first.note(step, decodeNull(to.value(step.field.Type)))
+	case leaveToGaps:
+		f.nulls = append(f.nulls, step)
+	}
 }
 
 func (f *filler) list(p *plan, v Value, to destination) (first error) {
 	elements, length := to.resetList(p, v.Len())
+	if p.action == fillArray {
+		first = checkLength(p.typ, v.Len())
+	}
 	if length == 0 {
-		return nil
+		return first
 	}
 	inner := p.element.resolved()
 	for index := copyNumbers(inner, v, elements, length); index < length; index++ {

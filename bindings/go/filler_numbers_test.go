@@ -22,7 +22,7 @@ func TestListsOfNumbersDecodeLikeJSON(t *testing.T) {
 	for at, list := range lists {
 		fmt.Fprintf(&schema, "%s @%d :List(%s); ", list.name, at+1, list.stored)
 	}
-	for id, length := range []int{0, 1, 3, 9, 70, 70} {
+	for id, length := range []int{0, 1, 3, 9, 70, 70, 5, 5} {
 		fmt.Fprintf(&records, `{"id":%d`, id)
 		for _, list := range lists {
 			elements := make([]string, length)
@@ -62,5 +62,5 @@ func TestListsOfNumbersDecodeLikeJSON(t *testing.T) {
 			}
 		}
 	}
-	equal(t, fitting > 2000, true)
+	equal(t, fitting > 1000, true)
 }

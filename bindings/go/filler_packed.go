@@ -96,40 +96,56 @@ func (f *filler) packedMembers(p *plan, cursor *packedCursor, to destination, is
 	if p.action != fillStruct {
 		return f.value(p, f.unpackMembers(p.stored, cursor), to)
 	}
-	p.setNumbers(cursor.data, to)
 	var first firstError
+	if null := p.setNumbers(cursor.data, to); null != nil {
+		first.note(null, null.refusedNull())
+	}
+	if p.gaps != nil {
+		f.openGaps(p, to)
+	}
 	for at := range p.steps {
 		step, isLast := &p.steps[at], isLast && at == len(p.steps)-1
 		if step.pointer < 0 {
-			first.note(step, f.packedMember(step, cursor, to.field(step.offset), isLast))
-		} else if step.pointer < len(cursor.pointers) {
+			f.packedMember(step, cursor, to, isLast, &first)
+		} else if step.pointer >= len(cursor.pointers) {
+			f.null(step, to, &first)
+		} else {
 			if cursor.next != step.pointer {
 				f.seek(cursor, step.pointer)
 			}
 			cursor.next++
-			_, err := f.packedPointer(step.plan, &cursor.pointers[step.pointer], to.field(step.offset), isLast)
-			first.note(step, err)
+			isNull, err := f.packedPointer(step.plan, &cursor.pointers[step.pointer], to.field(step.offset), isLast)
+			if first.note(step, err); isNull {
+				f.null(step, to, &first)
+			}
 		}
+	}
+	if p.gaps != nil {
+		return f.closeGaps(p, to, &first)
 	}
 	return first.within(p.typ)
 }
 
-// packedMember runs any step.
-func (f *filler) packedMember(step *step, cursor *packedCursor, to destination, isLast bool) (err error) {
+// packedMember runs any step. to is the struct.
+func (f *filler) packedMember(step *step, cursor *packedCursor, to destination, isLast bool, first *firstError) {
 	if step.hasTwin {
 		f.texts.flush()
 	}
+	isNull, err := true, error(nil)
 	switch from := step.from; {
 	case from.isGroup:
-		err = f.packedGroup(step.plan, cursor, to, isLast)
+		isNull, err = f.packedGroup(step.plan, cursor, to.field(step.offset), isLast)
 	case !from.typ.isPointer():
-		err = f.member(step, cursor.data, to)
+		f.member(step, cursor.data, to, first)
+		return
 	case cursor.has(from.slot):
 		f.seek(cursor, from.offset)
 		cursor.next++
-		_, err = f.packedPointer(step.plan, &cursor.pointers[from.offset], to, isLast)
+		isNull, err = f.packedPointer(step.plan, &cursor.pointers[from.offset], to.field(step.offset), isLast)
 	}
-	return err
+	if first.note(step, err); isNull {
+		f.null(step, to, first)
+	}
 }
 
 // has tells whether a pointer of the struct belongs to a field.
@@ -151,17 +167,16 @@ func (f *filler) seek(cursor *packedCursor, pointer int) {
 	}
 }
 
-func (f *filler) packedGroup(p *plan, cursor *packedCursor, to destination, isLast bool) error {
+func (f *filler) packedGroup(p *plan, cursor *packedCursor, to destination, isLast bool) (isNull bool, err error) {
 	next, row := cursor.next, f.row
-	isNull := f.isNullGroup(p.stored.layout, cursor)
+	isNull = f.isNullGroup(p.stored.layout, cursor)
 	if cursor.next, f.row = next, row; isNull {
-		return nil
+		return true, nil
 	}
-	p, to, err := behindPointers(p, to)
-	if err != nil {
-		return err
+	if p, to, err = behindPointers(p, to); err != nil {
+		return false, err
 	}
-	return f.packedMembers(p, cursor, to, isLast)
+	return false, f.packedMembers(p, cursor, to, isLast)
 }
 
 // isNullGroup tells whether all fields of a group are null. It asks the numbers first, which needs no skipping.

@@ -26,7 +26,7 @@ type sampleItem struct {
 	Words         [][]string
 	Bytes         []byte
 	Either        struct {
-		Count uint32
+		Count *uint32
 		Note  *string
 	}
 }
@@ -34,7 +34,7 @@ type sampleItem struct {
 // sampleSubset skips fields, and has slow steps.
 type sampleSubset struct {
 	Tree    struct{ Below []map[string]any }
-	Words   [1][]string
+	Words   [3][]string
 	Either  map[string]any
 	Country json.RawMessage
 }

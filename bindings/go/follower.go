@@ -176,7 +176,7 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 		}
 	}
 	old := f.State()
-	next, err := (&viewReader{before: old, folder: connection.link.folder, used: f.used, misuses: f.options.misuses, fields: f.fields}).read(view)
+	next, err := (&viewReader{before: old, folder: connection.link.folder, used: f.used, fields: f.fields}).read(view)
 	if err != nil {
 		connection.send(lines.Format("failed", err.Error()))
 		return

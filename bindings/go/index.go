@@ -3,21 +3,22 @@ package hollowcast
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 	"iter"
+	"math"
 	"reflect"
 	"runtime"
 	"sort"
-	"strings"
 
 	"hollowcast/internal/xxh3"
 )
 
 // Index finds the records of one version by other fields than their key. A nil Index finds nothing.
 //
-// The values of a search have the forms of [Table.Get], or are floats, or nil for null. An address or network may
-// have any spelling. Values that do not fit the fields are a misuse, see [Strict]. A record has a key for each element
-// of an indexed list, and is found once for each that matches.
+// The values of a search have the forms of [Table.Get], or are floats, or nil for null. A malformed value finds nothing.
+// A record has a key for each element of an indexed list, and is found once for each that matches.
+//
+// A search panics with [ErrInvalid] if the program asks an index that is not sorted for an order, or passes too many
+// values, too few for an index that is not sorted, or a value of a Go type that its field cannot have.
 type Index struct {
 	name       string
 	isBackward bool
@@ -50,7 +51,7 @@ type pattern struct {
 
 // Get returns the first record that [Index.Find] would return.
 func (x *Index) Get(values ...any) (found Record, ok bool) {
-	x.find(values, func(record Record) bool {
+	x.find(values, nil, func(record Record) bool {
 		found, ok = record, true
 		return false
 	})
@@ -59,7 +60,7 @@ func (x *Index) Get(values ...any) (found Record, ok bool) {
 
 // Find iterates over the records whose fields have these values. A sorted index needs only the leading ones.
 func (x *Index) Find(values ...any) iter.Seq[Record] {
-	return func(yield func(Record) bool) { x.find(values, yield) }
+	return func(yield func(Record) bool) { x.find(values, nil, yield) }
 }
 
 // All iterates over all records of a sorted index in ascending order, nulls first.
@@ -80,8 +81,8 @@ func (x *Index) Backward() *Index {
 // A text in the last value is a prefix. Without values, it iterates over all records, nulls first.
 func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		if from, ok := x.pattern(nil, values, false); ok && x.hasOrder() {
-			to, _ := x.pattern(nil, values, true)
+		if from, ok := x.pattern(nil, values, false, nil); x.hasOrder() && ok {
+			to, _ := x.pattern(nil, values, true, nil)
 			x.scan(from, to, true, yield)
 		}
 	}
@@ -91,52 +92,65 @@ func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 // order. A bound needs only the leading values, and nil is no bound. Without a lower bound, nulls are skipped.
 func (x *Index) Range(from, to []any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		lower, isLowerValid := x.pattern(nil, from, false)
-		upper, isUpperValid := x.pattern(nil, to, false)
+		lower, isLowerValid := x.bound(from)
+		upper, isUpperValid := x.bound(to)
 		if len(from) == 0 {
 			lower.bytes = []byte{1}
 		}
-		if isLowerValid && isUpperValid && x.hasOrder() {
-			if last := max(len(from), len(to)) - 1; last >= 0 && x.fields[last].rangeWarning != "" {
-				x.table.misuses.logOnce(x.fields[last].rangeWarning)
-			}
+		if x.hasOrder() && isLowerValid && isUpperValid {
 			x.scan(lower, upper, len(to) == 0, yield)
 		}
 	}
 }
 
-// hasOrder tells whether the index is sorted, and reports a misuse otherwise.
+// bound returns the pattern of a bound. Among integers, 19.5 is the same bound as 20, whatever values follow it.
+func (x *Index) bound(values []any) (pattern, bool) {
+	whole, ok := x.pattern(nil, values, false, nil)
+	for at := 0; !ok && x != nil && at < len(values); at++ {
+		if typ := x.fields[at]; typ.kind == kindInt || typ.kind == kindUint {
+			value := converted(values[at], typ)
+			if _, isWhole := toInteger(value, typ); !isWhole && !isNull(value) {
+				before, isValid := x.pattern(nil, values[:at], false, nil)
+				number, isNumber := toUnits(value, typ)
+				key, _, _ := appendFloor(before.bytes, math.Ceil(number), typ)
+				return pattern{key, true}, isValid && isNumber && !math.IsNaN(number)
+			}
+		}
+	}
+	return whole, ok
+}
+
+// hasOrder is false for a nil index, and panics for one that is not sorted.
 func (x *Index) hasOrder() bool {
 	if x != nil && !x.isSorted {
-		x.table.misuses.report(x.name, "is asked for an order, but is not declared with SortedIndex")
+		panic(mistake("the index %q is asked for an order, but is not declared with SortedIndex", x.name))
 	}
-	return x != nil && x.isSorted
+	return x != nil
 }
 
-func (x *Index) reportCount(values int) {
-	x.table.misuses.report(x.name, fmt.Sprintf("has %d fields, but got %d values", len(x.fields), values))
+func (x *Index) wrongCount(values int) error {
+	return mistake("the index %q has %d fields, but got %d values", x.name, len(x.fields), values)
 }
 
-func (x *Index) reportMisfit(at int, given reflect.Type) {
-	// An enum may get the enumerant later.
-	if field := x.fields[at]; field.kind != kindEnum || given.Kind() != reflect.String {
-		expected := strings.TrimSpace(field.name + " " + field.label)
-		x.table.misuses.report(x.name, fmt.Sprintf("has %s in field %d, but got a %v that does not fit", expected, at+1, given))
+// checkType takes a value that could not be searched for, and raises an error if that is a mistake of the program.
+func (x *Index) checkType(at int, given any, problem *error) {
+	if field := x.fields[at]; hasWrongType(given, field) {
+		raise(mistake("the index %q has %s in field %d, but got a %v", x.name, field.spelling(), at+1, reflect.TypeOf(given)), problem)
 	}
 }
 
-func (x *Index) pattern(key []byte, values []any, isOpen bool) (pattern, bool) {
+func (x *Index) pattern(key []byte, values []any, isOpen bool, problem *error) (pattern, bool) {
 	if x == nil {
 		return pattern{}, false
 	} else if len(values) > len(x.fields) {
-		x.reportCount(len(values))
+		raise(x.wrongCount(len(values)), problem)
 		return pattern{}, false
 	}
 	for at, value := range values {
 		var ok bool
 		key, ok = appendIndexField(key, converted(value, x.fields[at]), x.fields[at], at == len(x.fields)-1, isOpen && at == len(values)-1)
 		if !ok {
-			x.reportMisfit(at, reflect.TypeOf(value))
+			x.checkType(at, value, problem)
 			return pattern{}, false
 		}
 	}
@@ -152,9 +166,9 @@ func (p pattern) compare(key []byte) int {
 	return bytes.Compare(key, p.bytes)
 }
 
-func (x *Index) find(values []any, yield func(Record) bool) {
+func (x *Index) find(values []any, problem *error, yield func(Record) bool) {
 	var buffer [keyOnStack]byte
-	wanted, ok := x.pattern(buffer[:0], values, false)
+	wanted, ok := x.pattern(buffer[:0], values, false, problem)
 	switch {
 	case ok && x.isSorted && !wanted.isPrefix && !x.isBackward:
 		x.findSorted(wanted.bytes, yield)
@@ -163,7 +177,7 @@ func (x *Index) find(values []any, yield func(Record) bool) {
 	case ok && !wanted.isPrefix:
 		x.findHashed(wanted.bytes, yield)
 	case ok:
-		x.reportCount(len(values))
+		raise(x.wrongCount(len(values)), problem)
 	}
 }
 

@@ -5,9 +5,7 @@ import (
 	"encoding/binary"
 	"iter"
 	"math"
-	"reflect"
 	"runtime"
-	"strings"
 	"time"
 )
 
@@ -21,6 +19,8 @@ type Intervals struct {
 	excludesStart bool
 	excludesEnd   bool
 	filter        *intervalFilter
+	// warning is what the agent has said about the index.
+	warning string
 }
 
 // periodsFeature is needed by a view whose intervals exclude their end, or follow fields that must be equal.
@@ -102,13 +102,12 @@ func (x *Intervals) probe(buffer []byte, values []any) (probe, startBound []byte
 	if x == nil {
 		return nil, nil, false
 	} else if len(values) != len(x.index.fields) {
-		x.index.reportCount(len(values))
-		return nil, nil, false
+		panic(x.index.wrongCount(len(values)))
 	}
 	last, ok := len(values)-1, true
 	if last > 0 {
 		var equal pattern
-		equal, ok = x.index.pattern(buffer, values[:last], false)
+		equal, ok = x.index.pattern(buffer, values[:last], false, nil)
 		buffer = equal.bytes
 	}
 	value, typ, hasFraction := converted(values[last], x.index.fields[last]), x.index.fields[last], false
@@ -118,11 +117,13 @@ func (x *Intervals) probe(buffer []byte, values []any) (probe, startBound []byte
 	case typ.label == "ip":
 		buffer, ok = appendAddressKey(buffer, value, typ)
 	case typ.isPointer():
-		buffer, ok = appendIndexField(buffer, value, typ, false, false)
 		// An index compares letters, so a time in another spelling would find a wrong record.
 		if text, isText := value.(string); isText && typ.label != "" && !isAsStored(text, typ.label) {
-			_, err := time.Parse(time.RFC3339, text)
-			ok = ok && err == nil && strings.Contains(typ.label, ",")
+			stored := string(respelled([]byte(text), typ))
+			buffer, _ = appendIndexField(buffer, stored, typ, false, false)
+			ok = isAsStored(stored, typ.label) || stored != text
+		} else {
+			buffer, ok = appendIndexField(buffer, value, typ, false, false)
 		}
 	case isNaN(value):
 		return nil, nil, false
@@ -133,7 +134,7 @@ func (x *Intervals) probe(buffer []byte, values []any) (probe, startBound []byte
 		buffer, hasFraction, ok = appendFloor(buffer, value, typ)
 	}
 	if !ok {
-		x.index.reportMisfit(last, reflect.TypeOf(value))
+		x.index.checkType(last, value, nil)
 		return nil, nil, false
 	}
 	probe = binary.BigEndian.AppendUint64(buffer, math.MaxUint64)
@@ -152,12 +153,21 @@ func isNaN(value any) bool {
 	return ok && math.IsNaN(number)
 }
 
+// toUnits converts a value for a field of integers, and keeps its fraction.
+func toUnits(value any, typ *valueType) (float64, bool) {
+	if duration, ok := value.(time.Duration); ok {
+		unit := durationUnits[typ.label]
+		return float64(duration) / float64(unit), unit != 0
+	}
+	return toFloat(value, wideFloat)
+}
+
 // appendFloor appends the largest integer that is not above a number.
 func appendFloor(buffer []byte, value any, typ *valueType) (key []byte, hasFraction, ok bool) {
 	if whole, isWhole := toInteger(value, typ); isWhole {
 		return appendIndexInteger(buffer, whole), false, true
 	}
-	number, ok := toFloat(value, wideFloat)
+	number, ok := toUnits(value, typ)
 	// An integer of 9 bytes lies beyond all stored ones, so its first byte is enough.
 	switch floor := math.Floor(number); {
 	case floor < math.MinInt64:

@@ -55,7 +55,7 @@ func TestAddressesKeepTheirTypes(t *testing.T) {
 }
 
 func TestIntervalsTakeEachFormOfAnAddress(t *testing.T) {
-	state := openBlocks(t, hollowcast.Strict())
+	state := openBlocks(t)
 	index := hollowcast.IntervalIndexOf[hollowcast.Record](state.Table("Block"), "net")
 	for _, value := range []any{
 		addr("10.1.0.1"), addr("::ffff:10.1.0.1"), net.IPv4(10, 1, 0, 1), 0x0A010001, " 10.1.0.1/32\n", "167837697",
@@ -69,8 +69,9 @@ func TestIntervalsTakeEachFormOfAnAddress(t *testing.T) {
 		equal(t, name(index.Get(value)), "")
 	}
 	for _, value := range []any{"", "localhost", "10.1.0.01", "10.1.0.1:80", "10.1.0.0/16", "[10.1.0.1]", "::1%lo", "+1", "01", -1, 1.5} {
-		contains(t, panicOf(func() { index.Get(value) }), "Text ip in field 1")
+		equal(t, name(index.Get(value)), "")
 	}
+	contains(t, panicOf(func() { index.Get(true) }), "Text ip in field 1")
 	contains(t, panicOf(func() { state.Index("net") }), "IntervalIndex")
 	contains(t, panicOf(func() { state.IntervalIndex("last") }), "not declared with IntervalIndex")
 }
@@ -99,20 +100,17 @@ func TestIndexesReadTimesInOtherSpellings(t *testing.T) {
 		Columns("Shift", "day=date", "from=time(ms)", "to=time(ms)", "a=timestamp(ms,utc)", "b=timestamp(ms,utc)").
 		Publish("Shift", "Name", row("early", "2026-03-07", "00:00:00", "11:59:59.5"), row("late", "2026-03-07", "12:00:00", "18:00:00"),
 			row("night", "2026-03-08", "20:00:00", "23:00:00")).
-		Open(hollowcast.Strict(), hollowcast.IntervalIndex("at", "Shift", "a", "b"), hollowcast.SortedIndex("a", "Shift", "a"),
+		Open(hollowcast.IntervalIndex("at", "Shift", "a", "b"), hollowcast.SortedIndex("a", "Shift", "a"),
 			hollowcast.IntervalIndex("clock", "Shift", "from", "to"), hollowcast.IntervalIndex("day", "Shift", "day", "day")).State()
 	for _, each := range [][3]string{
 		{"at", "2026-03-07T13:00:00+02:00", "early"}, {"at", "2026-03-06T23:00:00-13:00", "late"}, {"at", "2026-03-07T12:00:00", "late"},
 		{"at", "2026-03-07T18:00:00.000Z", "late"}, {"at", "2026-03-07T11:59:59.5000Z", "early"}, {"at", "2026-03-07T11:59:59.5001Z", ""},
 		{"at", "infinity", ""}, {"clock", "09:30:00.250", "early"}, {"clock", "24:00:00", ""}, {"day", "2026-03-08", "night"},
+		{"at", "2026-03-07 13:00:00Z", "late"}, {"at", "2026-03-07", "early"}, {"day", "2026-03-08T00:00:00Z", "night"},
+		{"clock", "9:30", "early"}, {"clock", "18:00:00.000", "late"},
+		{"at", "", ""}, {"at", "1772884800", ""}, {"day", "2026-3-8", ""}, {"day", "08.03.2026", ""}, {"clock", "18:00:00Z", ""},
 	} {
 		equal(t, each[1]+name(state.IntervalIndex(each[0]).Get(each[1])), each[1]+each[2])
-	}
-	for _, each := range [][2]string{
-		{"at", ""}, {"at", "1772884800"}, {"at", "2026-03-07 13:00:00Z"}, {"at", "2026-03-07"}, {"day", "2026-3-8"}, {"day", "08.03.2026"},
-		{"day", "2026-03-08T00:00:00Z"}, {"clock", "9:30"}, {"clock", "18:00:00Z"}, {"clock", "18:00:00.000"},
-	} {
-		contains(t, panicOf(func() { state.IntervalIndex(each[0]).Get(each[1]) }), "does not fit")
 	}
 	sorted, at, stored := state.Index("a"), state.IntervalIndex("at"), fmt.Sprint("2026-03-07T11:59:59.", 250, "Z")
 	equal(t, len(slices.Collect(sorted.Range(nil, []any{"2026-03-07T13:00:00+02:00"}))), 1)
@@ -132,7 +130,7 @@ func TestNaNIsInNoInterval(t *testing.T) {
 
 func TestBandsFollowEqualFields(t *testing.T) {
 	state := hollowcasttest.New(t).Publish("Band", "Name", map[string]any{"Name": "M", "zone": "EU", "low": 2, "high": 10}).
-		Open(hollowcast.Strict(), hollowcast.IntervalIndex("bands", "Band", "zone", "low", "high:exclusive")).State()
+		Open(hollowcast.IntervalIndex("bands", "Band", "zone", "low", "high:exclusive")).State()
 	bands := hollowcast.IntervalIndexOf[hollowcast.Record](state.Table("Band"), "bands")
 	equal(t, name(bands.GetFor("EU", hollowcast.Decimal("9.5"))), "M")
 	equal(t, len(slices.Collect(bands.FindFor("EU", 10))), 0)
@@ -142,7 +140,7 @@ func TestBandsFollowEqualFields(t *testing.T) {
 	equal(t, hollowcast.Allocations(func() { bands.GetFor(zone, 2.5) }), 0)
 }
 
-func TestRangesOverPlainTextsWarnOnce(t *testing.T) {
+func TestOnlyIntervalsOverPlainTextsWarn(t *testing.T) {
 	var logged strings.Builder
 	log.SetOutput(&logged)
 	defer log.SetOutput(os.Stderr)
@@ -152,7 +150,7 @@ func TestRangesOverPlainTextsWarnOnce(t *testing.T) {
 	for range 2 {
 		equal(t, len(slices.Collect(state.Index("to").Range([]any{"9:00"}, nil))), 0)
 	}
-	equal(t, strings.Count(logged.String(), "--column to=time"), 2)
+	equal(t, strings.Count(logged.String(), "--column to=time"), 1)
 }
 
 func TestIgnoreCaseNeedsAnIndex(t *testing.T) {

@@ -41,8 +41,10 @@ func toInteger(given any, typ *valueType) (integer, bool) {
 			return integer{bits: value.bits}, typ.kind == kindBool
 		case kindInt, kindUint, kindEnum:
 			return integer{value.Uint(), value.kind() == kindInt && value.Int() < 0}, typ.kind != kindBool
+		case kindFloat:
+			return wholeNumber(value.Float(), typ)
 		default:
-			return integer{}, false
+			return parseInteger(string(value.AppendTo(make([]byte, 0, 32))), typ)
 		}
 	}
 	switch value := reflect.ValueOf(given); {
@@ -54,12 +56,31 @@ func toInteger(given any, typ *valueType) (integer, bool) {
 		return integer{uint64(value.Int()), value.Int() < 0}, typ.kind != kindBool
 	case value.CanUint():
 		return integer{bits: value.Uint()}, typ.kind != kindBool
+	case value.CanFloat():
+		return wholeNumber(value.Float(), typ)
 	case value.Kind() == reflect.String:
-		number := slices.Index(typ.enumerants, value.String())
-		return integer{bits: uint64(number)}, number >= 0
+		return parseInteger(value.String(), typ)
 	default:
 		return integer{}, false
 	}
+}
+
+// wholeNumber converts a float that has no fraction. From 2^53 on, it may be a rounded key, and stands for none.
+func wholeNumber(number float64, typ *valueType) (integer, bool) {
+	isExact := number == math.Trunc(number) && math.Abs(number) < 1<<53
+	return integer{uint64(int64(number)), number < 0}, isExact && typ.kind != kindBool
+}
+
+// parseInteger reads the name of an enumerant, a bool or a whole number, as the field has it.
+func parseInteger(text string, typ *valueType) (integer, bool) {
+	names := typ.enumerants
+	if typ.kind == kindBool {
+		names = []string{"false", "true"}
+	} else if typ.kind != kindEnum {
+		return Decimal(text).integer()
+	}
+	number := slices.Index(names, text)
+	return integer{bits: uint64(number)}, number >= 0
 }
 
 // fits tells whether a field of the type can hold the number.
@@ -84,16 +105,23 @@ func toFloat(given any, typ *valueType) (number float64, ok bool) {
 	case value.CanUint():
 		number, ok = float64(value.Uint()), true
 	case value.Kind() == reflect.String:
-		decimal, _ := given.(Decimal)
-		number, ok = decimal.Float(), decimal != ""
+		number, ok = parseFloat(value.String())
 	default:
-		stored, _ := given.(Value)
-		number, ok = stored.Float(), stored.kind() == kindFloat
+		if stored, _ := given.(Value); stored.kind() == kindText {
+			number, ok = parseFloat(string(stored.AppendTo(make([]byte, 0, 32))))
+		} else {
+			number, ok = stored.Float(), stored.typ != nil && stored.typ.isNumber()
+		}
 	}
 	if typ.width == 32 {
 		number = float64(float32(number))
 	}
 	return number, ok
+}
+
+func parseFloat(text string) (float64, bool) {
+	number, err := strconv.ParseFloat(text, 64)
+	return number, err == nil
 }
 
 // appendBytes appends a value of the user for a field that holds a Text or Data.
@@ -167,14 +195,30 @@ func appendKeyText(key []byte, text string) []byte {
 	return append(binary.LittleEndian.AppendUint32(key, uint32(len(text))), text...)
 }
 
-// fitsKeyField tells whether a field of a primary key can have a value of this type. An integer may be out of range.
-func fitsKeyField(given any, typ *valueType) (ok bool) {
-	if typ.isPointer() {
-		_, ok = appendBytes(make([]byte, 0, keyOnStack), given, typ)
-	} else {
-		_, ok = toInteger(given, typ)
+// mayBeSpelledOtherwise is false for the types that are always appended as they are stored.
+func mayBeSpelledOtherwise(given any) bool {
+	switch given.(type) {
+	case int, int32, int64, UUID, netip.Addr, netip.Prefix, time.Time:
+		return false
+	default:
+		return true
 	}
-	return ok
+}
+
+// appendRespelledKeyField is like appendKeyField, but also takes other spellings, and numbers for decimals and addresses.
+func appendRespelledKeyField(key []byte, given any, typ *valueType) ([]byte, bool) {
+	if !typ.hasSpellings() {
+		return appendKeyField(key, given, typ)
+	}
+	var buffer [keyOnStack]byte
+	given = converted(given, typ)
+	text, ok := appendBytes(buffer[:0], given, typ)
+	if !ok && (typ.isLongDecimal() || typ.label == "ip") {
+		text = appendDigits(buffer[:0], given)
+		ok = len(text) > 0
+	}
+	text = respelled(text, typ)
+	return append(binary.LittleEndian.AppendUint32(key, uint32(len(text))), text...), ok
 }
 
 // cutKeyField tells whether the bytes of a primary key begin with a stored value, and returns the rest.
@@ -206,12 +250,10 @@ func appendIndexField(key []byte, given any, typ *valueType, isLast, isOpen bool
 			return appendIndexText(key, text, isLast, false), ok
 		}
 		text, ok := appendBytes(buffer[:0], given, typ)
+		if typ.label != "" && mayBeSpelledOtherwise(given) && needsRespelling(text, typ) {
+			text = respelled(text, typ)
+		}
 		if typ.isTime() {
-			if spelled, isText := given.(string); isText && strings.Contains(typ.label, ",") && !isAsStored(spelled, typ.label) {
-				if moment, err := time.Parse(time.RFC3339, spelled); err == nil {
-					text, _ = appendTime(buffer[:0], moment.Unix(), moment.Nanosecond(), typ.label)
-				}
-			}
 			text = sortableTime(bytes.TrimSuffix(text, []byte("Z")))
 		} else if typ.folding != nil {
 			text = appendFolded(make([]byte, 0, keyOnStack), text, typ.folding)
@@ -224,6 +266,13 @@ func appendIndexField(key []byte, given any, typ *valueType, isLast, isOpen bool
 		number, ok := toInteger(given, typ)
 		return appendIndexInteger(key, number), ok
 	}
+}
+
+// needsRespelling tells whether a text that an index is searched for may differ from the stored one. A time without its
+// seconds is the beginning of several times, and stays so.
+func needsRespelling(text []byte, typ *valueType) bool {
+	isWholeTime := typ.isTime() && len(text) >= len(time.DateTime) || typ.isClock() && len(text) >= len(time.TimeOnly)
+	return typ.label == "uuid" || isWholeTime && !isAsStored(string(text), typ.label)
 }
 
 // sortableTime rewrites a date or timestamp that begins with a sign as an index has it.

@@ -32,7 +32,6 @@ type options struct {
 
 	stateDirectory, metricsName string
 	leavesOnSignal              bool
-	misuses                     *misuses
 	// tick is a second, except in tests.
 	tick time.Duration
 }
@@ -43,7 +42,6 @@ func newOptions(url string, given []Option) *options {
 			lines.Format("dataset", url) + lines.Format("program", build()),
 		socket:  os.Getenv("HOLLOWCAST_AGENT"),
 		program: cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast"),
-		misuses: &misuses{logged: map[string]bool{}},
 		tick:    time.Second,
 	}
 	// A sidecar has other variables than this program.
@@ -165,11 +163,11 @@ func Accept(test func(old, next *State) error) Option {
 	return func(all *options) { all.tests = append(all.tests, test) }
 }
 
-// Require refuses versions that lack a type or one of these fields, or in which a field has another type. The map has
-// dotted names, and types as `hollowcast publish` prints them or its --column takes them: "Int64", "List(Text)",
-// "timestamp", "decimal(9,2)". A field with a logical type also has its stored type. A "?" does not count.
+// Require refuses versions that lack a type or one of these fields, that no longer populate a field, or in which it has
+// another type. The map has dotted names, and types as `hollowcast publish` prints them or its --column takes them:
+// "Int64", "List(Text)", "timestamp", "decimal(9,2)". A field with a logical type also has its stored type. With a "?"
+// at the end, the field need not be populated. "Text -> Brand" also requires that it is a reference to that type.
 //
-// A field that the producer no longer writes is not refused, but logged once as a warning, and shown in [Status].
 // To check the struct that you read the records into, use [RequireStruct].
 func Require(typeName string, fields map[string]string) Option {
 	return Accept(func(_, next *State) error {
@@ -183,9 +181,24 @@ func Require(typeName string, fields map[string]string) Option {
 				return fmt.Errorf("%s has no field %s", typeName, name)
 			}
 			noteRead(path...)
-			if found := path[len(path)-1].typ; !found.isSpelled(fields[name]) {
-				return fmt.Errorf("%s.%s is %s, but the program expects %s", typeName, name,
-					strings.TrimSpace(found.name+" "+found.label), fields[name])
+			found := path[len(path)-1]
+			spelling, target, isReference := strings.Cut(fields[name], "->")
+			if target = strings.TrimSpace(target); !found.typ.isSpelled(spelling) {
+				return fmt.Errorf("%s.%s is %s, but the program expects %s", typeName, name, found.typ.spelling(), fields[name])
+			} else if isReference && found.typ.references != target {
+				return fmt.Errorf("%s.%s is a reference to %s, but the program expects one to %s", typeName, name,
+					cmp.Or(found.typ.references, "nothing"), target)
+			}
+			if strings.HasSuffix(strings.TrimSpace(spelling), "?") {
+				continue
+			}
+			var members []member
+			for _, field := range path {
+				members = append(members, member{slot: field})
+				if slices.Contains(next.unfilled, field.owner.name+"."+field.name) && table.lacksValues(members) {
+					return fmt.Errorf("it does not populate %s.%s; restore the field in the producer, or end its type with ?",
+						typeName, name)
+				}
 			}
 		}
 		return nil

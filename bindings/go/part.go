@@ -48,49 +48,38 @@ func (t *Table) Part() (index, count int) {
 }
 
 // PartOf tells to which of count parts a key belongs in this version, whether or not it has a record.
-// It returns [ErrInvalid] if count is not a power of two up to 64 or the key does not fit the fields of the table's key,
+// It returns [ErrInvalid] if count is not a power of two up to 64 or the key has a wrong length or Go type,
 // and [ErrNotFound] for a nil table.
 func (t *Table) PartOf(count int, key ...any) (int, error) {
 	if count < 1 || count > mostParts || count&(count-1) != 0 {
 		return 0, &failure{ErrInvalid, fmt.Sprintf("expected a power of two up to %d partitions, found %d", mostParts, count)}
 	}
 	if t == nil {
-		return 0, &failure{ErrNotFound, "the version has no such type, or it is not loaded"}
+		return 0, errNoTable
 	}
-	if err := t.checkKey(key); err != nil {
+	var buffer [keyOnStack]byte
+	bytes, err := t.appendStoredKey(buffer[:0], key)
+	if err != nil {
 		return 0, err
 	}
-	return rangeOf(t.hashOf(key), count), nil
+	return rangeOf(t.hashOf(bytes), count), nil
 }
 
-// checkKey refuses a wrong number of values, and a value that its field cannot have. An integer may be out of range.
-func (t *Table) checkKey(key []any) error {
-	if len(key) != len(t.key) {
-		return &failure{ErrInvalid, fmt.Sprintf("the key of %s has %d fields, found %d values", t.name, len(t.key), len(key))}
+var errNoTable = &failure{ErrNotFound, "the version has no such type, or it is not loaded"}
+
+// Lookup is like [Table.Get], but returns an error instead of panicking, and [ErrNotFound] for a nil table.
+func (t *Table) Lookup(key ...any) (record Record, ok bool, err error) {
+	if t == nil {
+		return Record{}, false, errNoTable
 	}
-	for at, path := range t.key {
-		if typ := path[len(path)-1].typ; !fitsKeyField(converted(key[at], typ), typ) {
-			return &failure{ErrInvalid, fmt.Sprintf("value %d does not fit its field in the key of %s", at+1, t.name)}
-		}
-	}
-	return nil
+	record, ok = t.get(key, &err)
+	return record, ok, err
 }
 
-// Lookup is like [Table.Get], but returns a [*ForeignKeyError] for a key of another [Part].
-func (t *Table) Lookup(key ...any) (Record, bool, error) {
-	if _, count := t.Part(); count > 1 {
-		if hash := t.hashOf(key); rangeOf(hash, count) != t.rangeIndex {
-			return Record{}, false, t.foreign(hash)
-		}
-	}
-	record, ok := t.Get(key...)
-	return record, ok, nil
-}
-
-// absent ends each search that has found nothing. A table has no rows of other parts, so a hit needs no test.
-func (t *Table) absent(hash uint64) (Record, bool) {
+// absent ends each search that has found nothing.
+func (t *Table) absent(hash uint64, problem *error) (Record, bool) {
 	if rangeOf(hash, t.rangeCount) != t.rangeIndex {
-		panic(t.foreign(hash))
+		raise(t.foreign(hash), problem)
 	}
 	return Record{}, false
 }
@@ -99,14 +88,12 @@ func (t *Table) foreign(hash uint64) *ForeignKeyError {
 	return &ForeignKeyError{t.name, rangeOf(hash, t.rangeCount), t.rangeIndex, t.rangeCount}
 }
 
-func (t *Table) hashOf(key []any) uint64 {
-	if len(key) == len(t.key) && len(key) > 0 {
-		var buffer [keyOnStack]byte
-		if bytes, ok := t.appendKey(buffer[:0], key); ok {
-			return xxh3.Hash(bytes, t.seed)
-		}
+// hashOf takes a result of appendStoredKey.
+func (t *Table) hashOf(key []byte) uint64 {
+	if len(key) == 0 {
+		return t.hashOfMisfit()
 	}
-	return t.hashOfMisfit()
+	return xxh3.Hash(key, t.seed)
 }
 
 // hashOfMisfit gives the keys that no record can have to one part, which is the same in all languages.

@@ -112,7 +112,7 @@ func TestMistakesWithParts(t *testing.T) {
 		_, err := table.PartOf(count, 1)
 		equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
 	}
-	for _, key := range [][]any{{}, {"1"}, {1, 2}, {nil}} {
+	for _, key := range [][]any{{}, {true}, {1, 2}} {
 		_, err := table.PartOf(4, key...)
 		equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
 		contains(t, err, "key of Movie")

@@ -38,6 +38,8 @@ type plan struct {
 	numbers   []numberStep
 	steps     []step
 	dataWords uint16
+	// gaps is set for the few structs whose fields do not each have exactly one member.
+	gaps *gaps
 }
 
 type action uint8
@@ -96,7 +98,7 @@ func compile(stored *valueType, typ reflect.Type) *plan {
 	case jsonfields.Implements[json.Unmarshaler](typ):
 		return decoderPlan(stored, typ, decodeOwnJSON)
 	case stored.kind == kindStruct && kind == reflect.Struct && !isOnlyText(typ):
-		return structPlan(stored, typ, stepsOf(stored.layout, typ))
+		return recordPlan(stored, typ)
 	case jsonfields.Implements[encoding.TextUnmarshaler](typ):
 		return decoderPlan(stored, typ, decodeText)
 	case stored.kind == kindStruct && kind == reflect.Map:

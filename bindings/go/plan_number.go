@@ -10,6 +10,7 @@ type numberStep struct {
 	tag          bitField
 	present      uint64
 	offset, size uintptr
+	step         *step
 }
 
 // bitField is a value within a data word.
@@ -30,7 +31,7 @@ func (s *step) asNumber() (numberStep, bool) {
 	}
 	number := numberStep{
 		bits: newBitField(from.offset, from.typ.width), defaultBits: from.defaultBits,
-		offset: s.offset, size: s.plan.size,
+		offset: s.offset, size: s.plan.size, step: s,
 	}
 	if len(from.conditions) == 1 {
 		number.tag, number.present = newBitField(from.conditions[0].offset, 16), from.conditions[0].value
@@ -38,13 +39,21 @@ func (s *step) asNumber() (numberStep, bool) {
 	return number, true
 }
 
-// setNumbers copies from the data words of a record that is not packed.
-func (p *plan) setNumbers(r Record, to destination) {
+// setNumbers copies from the data words of a record that is not packed. It returns the step of a null, if there is one.
+func (p *plan) setNumbers(r Record, to destination) (null *step) {
 	data := r.file.bytes[r.at : r.at+8*int(r.words)]
 	for at := range p.numbers {
-		if number := &p.numbers[at]; number.tag.of(data) == number.present {
-			to.field(number.offset).setBits(number.bits.of(data)^number.defaultBits, number.size)
+		number, bits := &p.numbers[at], uint64(0)
+		if number.tag.of(data) == number.present {
+			bits = number.bits.of(data) ^ number.defaultBits
+		} else if null == nil {
+			null = number.step
 		}
+		to.field(number.offset).setBits(bits, number.size)
 	}
 	runtime.KeepAlive(r.file)
+	return null
 }
+
+// refusedNull returns the error for a null that the field cannot hold.
+func (s *step) refusedNull() error { return &valueError{s.place, nullProblem(s.field.Type)} }

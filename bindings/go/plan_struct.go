@@ -19,6 +19,11 @@ type step struct {
 	offset uintptr
 	// name is that of the Go field in JSON.
 	name string
+	// place is the name of the member with that of its struct, for errors.
+	place string
+	field jsonfields.Field
+	// onNull is the short way to set the field to null.
+	onNull nullAction
 	// rank is the order of the names. It decides which error is the first, and which twin wins.
 	rank int
 	// hasTwin is set if another member goes into the same field, whose strings must be set before this step.
@@ -27,6 +32,32 @@ type step struct {
 	skipsZero bool
 	// pointer is the number of a pointer that is in no union and has no twin, which most are. Otherwise it is -1.
 	pointer int
+}
+
+type nullAction uint8
+
+const (
+	callDecodeNull nullAction = iota
+	clearText
+	clearPointer
+	clearSlice
+	// leaveToGaps is for a twin or a field behind an embedded pointer, where other members count too.
+	leaveToGaps
+)
+
+func nullActionOf(field jsonfields.Field) nullAction {
+	switch kind := field.Type.Kind(); {
+	case field.MayLack:
+		return leaveToGaps
+	case kind == reflect.String:
+		return clearText
+	case kind == reflect.Pointer || kind == reflect.Map:
+		return clearPointer
+	case kind == reflect.Slice:
+		return clearSlice
+	default:
+		return callDecodeNull
+	}
 }
 
 // position orders the steps as the row is stored: numbers, and then pointers. Twins come last, and keep their order.
@@ -40,6 +71,14 @@ func (s *step) position() int {
 		}
 	}
 	return -1
+}
+
+// recordPlan reads a stored struct into a Go struct.
+func recordPlan(stored *valueType, typ reflect.Type) *plan {
+	steps := stepsOf(stored.layout, typ)
+	made := structPlan(stored, typ, steps)
+	made.gaps = gapsOf(stored.layout, typ, steps)
+	return made
 }
 
 func structPlan(stored *valueType, typ reflect.Type, steps []step) *plan {
@@ -87,9 +126,9 @@ func stepsOf(stored *layout, typ reflect.Type) []step {
 	for _, member := range members {
 		if at := fieldNamed(fields, member.name); at >= 0 && fields[at].Name == member.name {
 			noteRead(member.slot)
-			exact = append(exact, newStep(member, typ, fields[at]))
+			exact = append(exact, newStep(stored, member, typ, fields[at]))
 		} else if at >= 0 {
-			folded = append(folded, newStep(member, typ, fields[at]))
+			folded = append(folded, newStep(stored, member, typ, fields[at]))
 		}
 	}
 	// After a rename from price to Price, the dataset has both. The exact name must win.
@@ -98,6 +137,9 @@ func stepsOf(stored *layout, typ reflect.Type) []step {
 		own := &all[at]
 		isTwin := func(other step) bool { return other.name == own.name && other.from != own.from }
 		own.rank, own.hasTwin = at, slices.ContainsFunc(all, isTwin)
+		if own.hasTwin {
+			own.onNull = leaveToGaps
+		}
 		if isFolded := at < len(folded); isFolded && own.hasTwin {
 			own.skipsZero = !own.from.typ.isPointer() && len(own.from.conditions) == 0
 		} else if isFolded {
@@ -133,8 +175,11 @@ func fieldNamed(fields []jsonfields.Field, name string) int {
 }
 
 // newStep compiles the way to a field of the struct owner, which may lead through embedded structs.
-func newStep(from member, owner reflect.Type, field jsonfields.Field) step {
-	made := step{from: from, plan: fieldPlan(from.typ, field), offset: field.Declared.Offset, name: field.Name}
+func newStep(stored *layout, from member, owner reflect.Type, field jsonfields.Field) step {
+	made := step{
+		from: from, plan: fieldPlan(from.typ, field), offset: field.Declared.Offset, name: field.Name,
+		place: stored.nameOf(from), field: field, onNull: nullActionOf(field),
+	}
 	for depth := len(field.Index) - 1; depth > 0; depth-- {
 		embedded := owner.FieldByIndex(field.Index[:depth])
 		if embedded.Type.Kind() == reflect.Pointer {
@@ -173,7 +218,7 @@ func unexportedPlan(stored *valueType, typ reflect.Type) *plan {
 			return &json.UnmarshalTypeError{Value: stored.name, Type: typ}
 		})
 	}
-	return lazyPlan(stored, typ, func() *plan { return structPlan(stored, typ, stepsOf(stored.layout, typ)) })
+	return lazyPlan(stored, typ, func() *plan { return recordPlan(stored, typ) })
 }
 
 // firstError keeps the error of the step with the lowest rank.
@@ -202,6 +247,8 @@ func (e *firstError) named(owner reflect.Type) error {
 			misfit.Struct = owner.Name()
 		}
 		misfit.Field = strings.TrimSuffix(e.step.name+"."+misfit.Field, ".")
+	} else if misfit, ok := e.err.(*valueError); ok && misfit.place == "" {
+		misfit.place = e.step.place
 	}
 	return e.err
 }

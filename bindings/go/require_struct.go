@@ -3,8 +3,10 @@ package hollowcast
 import (
 	"encoding"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,21 +14,21 @@ import (
 	"hollowcast/internal/scalar"
 )
 
-// RequireStruct refuses versions that [TableOf] cannot read into T: the type is missing, or a field is stored as a type
-// that never fits its Go type, such as a text for an int. It also refuses a field that only differs from a stored name
-// in its underscores, hyphens or spaces, and so needs a tag, and fields that hide each other by having the same name.
-// The error names the field and the remedy.
+// RequireStruct refuses versions that [TableOf] cannot read into T: the type is missing, a field that is not optional
+// (see [Record.Decode]) is missing or no longer populated, or a field is stored as a type that never fits its Go type,
+// such as a text for an int. It also refuses a field that only differs from a stored name in its underscores, hyphens
+// or spaces, and so needs a tag, and fields that hide each other by having the same name. The error names the field and
+// the remedy.
 //
-// A field that the version lacks or no longer populates reads as zero. It is not refused, so that a rollback can
-// proceed, but logged once as a warning, and shown in [Status]. No stored value is checked: a read can still fail for a
-// number that is too large, or in a type's own UnmarshalJSON.
+// No single value refuses a version: a read can still fail for a null, for a number that is too large, or in a type's
+// own UnmarshalJSON.
 func RequireStruct[T any](typeName string) Option {
 	return Accept(func(_, next *State) error {
 		table := next.Table(typeName)
 		if table == nil {
 			return fmt.Errorf("it has no type %s", typeName)
 		}
-		check := structCheck{unfilled: setOf(next.unfilled), seen: map[typePair]bool{}}
+		check := structCheck{table: table, unfilled: setOf(next.unfilled), seen: map[typePair]bool{}}
 		return check.plan(table.layout.planFor(reflect.TypeFor[T]()), typeName)
 	})
 }
@@ -34,9 +36,17 @@ func RequireStruct[T any](typeName string) Option {
 // structCheck searches the plans that reads will use for a step that fails on any value (keeps semantics 38).
 // Compiling these plans also names their fields to the agent.
 type structCheck struct {
+	table    *Table
 	unfilled map[string]bool
 	// seen ends the search in types that contain themselves.
 	seen map[typePair]bool
+	// path leads from a record to the values that are being checked.
+	path []member
+}
+
+func (c structCheck) inside(field member) structCheck {
+	c.path = append(slices.Clip(c.path), field)
+	return c
 }
 
 type typePair struct {
@@ -75,7 +85,7 @@ func (c structCheck) members(p *plan) error {
 		from := step.from
 		isSkipped := c.isUnfilled(stored, from) && (from.typ.isPointer() || from.conditions != nil || step.skipsZero)
 		if !isSkipped {
-			if err := c.plan(step.plan, stored.nameOf(from)); err != nil {
+			if err := c.inside(from).plan(step.plan, step.place); err != nil {
 				return err
 			}
 		}
@@ -96,6 +106,27 @@ func (c structCheck) members(p *plan) error {
 				return fmt.Errorf("the field %s of %v does not read %s; give it the tag `json:%q`",
 					field.Declared.Name, p.typ, stored.nameOf(member), member.name)
 			}
+		}
+	}
+	if p.gaps != nil && p.gaps.missing != "" {
+		return errors.New(p.gaps.missing)
+	}
+	return c.populated(p)
+}
+
+// populated fails if the version has no values for a field that is not optional.
+func (c structCheck) populated(p *plan) error {
+	steps := slices.Clone(p.steps)
+	for _, number := range p.numbers {
+		steps = append(steps, *number.step)
+	}
+	for _, own := range steps {
+		hasValues := func(twin step) bool {
+			return twin.name == own.name && (!c.unfilled[twin.place] || !c.table.lacksValues(c.inside(twin.from).path))
+		}
+		if nullRuleOf(own.field.Type) != optional && !own.field.MayLack && !slices.ContainsFunc(steps, hasValues) {
+			return fmt.Errorf("it does not populate %s, which the field %s of %v needs; restore it in the producer, "+
+				"or make the field a pointer", own.place, own.field.Declared.Name, p.typ)
 		}
 	}
 	return nil
@@ -151,7 +182,7 @@ func (c structCheck) decoder(stored *valueType, typ reflect.Type, place string) 
 	case typ.Kind() == reflect.Map && (stored.isMap("map") || stored.isMap("map(entries)")):
 		entry := stored.element.layout.slots
 		if len(entry) >= 2 {
-			return c.plan(planOf(entry[1].typ, typ.Elem()), "a value of "+place)
+			return c.inside(member{slot: entry[1]}).plan(planOf(entry[1].typ, typ.Elem()), "a value of "+place)
 		}
 		fits = true
 	default:
@@ -161,14 +192,14 @@ func (c structCheck) decoder(stored *valueType, typ reflect.Type, place string) 
 		return nil
 	}
 	return fmt.Errorf("%s is stored as %s, which cannot be read as %v; change the type of the struct's field",
-		place, strings.TrimSpace(stored.name+" "+stored.label), typ)
+		place, stored.spelling(), typ)
 }
 
 // mapValues checks a struct that is read into a map.
 func (c structCheck) mapValues(stored *layout, element reflect.Type) error {
 	for _, member := range stored.members() {
 		if !c.isUnfilled(stored, member) {
-			if err := c.plan(planOf(member.typ, element), stored.nameOf(member)); err != nil {
+			if err := c.inside(member).plan(planOf(member.typ, element), stored.nameOf(member)); err != nil {
 				return err
 			}
 		}

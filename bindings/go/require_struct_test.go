@@ -1,13 +1,9 @@
 package hollowcast_test
 
 import (
-	"bytes"
 	"database/sql"
 	"encoding/json"
-	"log"
 	"net/netip"
-	"os"
-	"strings"
 	"testing"
 	"time"
 
@@ -66,7 +62,7 @@ func TestRequireStructRefusesExactlyTheTypesThatNoReadFits(t *testing.T) {
 		Box    map[string]int
 		ByName map[string]float64
 		Extra  []int
-		Later  string
+		Later  *string
 	}](t, state, "")
 	agreesWithReads[struct {
 		Price  hollowcast.Decimal
@@ -107,15 +103,15 @@ func TestRequireStructAsksForTheTagOfASimilarName(t *testing.T) {
 	}](state), `json:"isBlocked"`)
 	equal(t, refusalOf[struct {
 		Price     int `json:"unit_price"`
-		UnitPrice int
+		UnitPrice *int
 		IsBlocked bool
 	}](state), "")
 }
 
 func TestRequireStructFollowsARollbackAndNamesNestedFields(t *testing.T) {
 	type sized struct {
-		Quota int
-		Size  struct{ Cm int }
+		Quota *int
+		Size  *struct{ Cm int }
 	}
 	h := grown(t)
 	consumer := h.open(hollowcast.RequireStruct[sized]("Item"))
@@ -124,33 +120,28 @@ func TestRequireStructFollowsARollbackAndNamesNestedFields(t *testing.T) {
 	state := refreshed(t, consumer)
 	equal(t, unfilled(consumer), "Item.Size.cm, Item.quota, Item.rank, Item.size")
 	agreesWithReads[sized](t, state, "")
-	agreesWithReads[struct{ Rank string }](t, state, "")
+	agreesWithReads[struct{ Rank *string }](t, state, "")
+	agreesWithReads[struct{ Rank int }](t, state, "it does not populate Item.rank")
 	equal(t, consumer.Pin(t.Context(), 1), nil)
 	agreesWithReads[sized](t, consumer.State(), "")
 }
 
 func TestAConsumerKeepsItsVersionIfTheStructDoesNotFitTheNext(t *testing.T) {
 	h := oneItem(t)
-	consumer := h.open(hollowcast.RequireStruct[struct{ Quota int }]("Item"), hollowcast.OnFailure(func(error) {}))
+	consumer := h.open(hollowcast.RequireStruct[struct{ Quota *int }]("Item"), hollowcast.OnFailure(func(error) {}))
 	h.publish(`{"id":1,"quota":"high"}`)
 	contains(t, consumer.Refresh(t.Context()), "Item.quota is stored as Text")
 	equal(t, consumer.State().Version(), 1)
 }
 
-func TestAFieldWhoseColumnAnotherFieldTakesIsLogged(t *testing.T) {
-	var logged bytes.Buffer
-	log.SetOutput(&logged)
-	defer log.SetOutput(os.Stderr)
+func TestAFieldWhoseColumnAnotherFieldTakesIsMissing(t *testing.T) {
 	consumer := grown(t).open()
 	var both struct {
 		Quota int
 		Limit int `json:"quota"`
 	}
-	equal(t, item(consumer.State(), 1).Decode(&both), nil)
-	equal(t, [2]int{both.Quota, both.Limit}, [2]int{0, 500})
+	contains(t, item(consumer.State(), 1).Decode(&both), "Item has no field Quota")
 	until(t, "the agent's answer", func() bool { return unfilled(consumer) == "Item.Quota" })
-	equal(t, consumer.Close(), nil)
-	equal(t, strings.Count(logged.String(), "version 2 lacks Item.Quota"), 1)
 }
 
 func TestATimeReadsThePlainTextFromBeforeItsColumnWasTyped(t *testing.T) {

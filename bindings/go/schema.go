@@ -41,8 +41,6 @@ type valueType struct {
 	element    *valueType
 	layout     *layout
 	enumerants []string
-	// rangeWarning is set for a field of a sorted index whose plain texts seem to be times, numbers or addresses.
-	rangeWarning string
 	// folding has the pairs of code points for a field of an index that ignores letter case.
 	folding []byte
 }

@@ -2,11 +2,10 @@ package hollowcast
 
 import (
 	"encoding/binary"
-	"fmt"
 	"iter"
 	"reflect"
 	"runtime"
-	"strings"
+	"slices"
 
 	"hollowcast/internal/xxh3"
 )
@@ -26,6 +25,8 @@ type Table struct {
 	integerKey *slot
 	// textKey is the key if it is one Text in the record itself.
 	textKey *slot
+	// hasSpellings is set if a field of the key can be written in several ways.
+	hasSpellings bool
 	// parts are the shards, followed by the changes.
 	parts  []part
 	shards uint64
@@ -36,7 +37,6 @@ type Table struct {
 	files     map[string]*mapping
 	indexes   map[string]*Index
 	intervals map[string]*Intervals
-	misuses   *misuses
 }
 
 // part is a shard, or a section with changes.
@@ -103,53 +103,89 @@ func (t *Table) Len() int {
 // Get finds a record by its key, which has a value for each field of the key: an integer, a bool, a string, a []byte,
 // the form of its logical type, or a [Value]. An enumerant is its name or number.
 // It also takes the types that the producer stores as one value, such as the UUIDs and decimals of other libraries.
-// A key that does not fit these fields finds nothing, and a wrong type is logged once.
-// A text must be spelled as it is stored.
+// A string may spell a number or a bool, and a UUID, address, decimal or time in any usual way. A key that is malformed
+// or out of range finds nothing.
 //
-// Get panics with a [*ForeignKeyError] for a key of another [Part]. [Table.Lookup] returns that error.
-func (t *Table) Get(key ...any) (Record, bool) {
+// Get panics with [ErrInvalid] for a wrong number of values or a Go type that the field cannot have, and with a
+// [*ForeignKeyError] for a key of another [Part]. [Table.Lookup] returns these errors.
+func (t *Table) Get(key ...any) (Record, bool) { return t.get(key, nil) }
+
+// get raises its errors. A table has no rows of other parts, and only stored spellings, so a hit needs no test.
+func (t *Table) get(key []any, problem *error) (Record, bool) {
 	if t == nil {
 		return Record{}, false
 	}
 	if len(key) != len(t.key) || len(key) == 0 {
-		return t.absent(t.hashOfMisfit())
+		return t.getRespelled(key, nil, problem)
 	}
 	if t.integerKey != nil {
 		switch number := key[0].(type) {
 		case int:
-			return t.getInteger(integer{uint64(number), number < 0})
+			return t.getInteger(integer{uint64(number), number < 0}, problem)
 		case int32:
-			return t.getInteger(integer{uint64(number), number < 0})
+			return t.getInteger(integer{uint64(number), number < 0}, problem)
 		case int64:
-			return t.getInteger(integer{uint64(number), number < 0})
+			return t.getInteger(integer{uint64(number), number < 0}, problem)
 		case uint32:
-			return t.getInteger(integer{bits: uint64(number)})
+			return t.getInteger(integer{bits: uint64(number)}, problem)
 		case uint64:
-			return t.getInteger(integer{bits: number})
+			return t.getInteger(integer{bits: number}, problem)
 		}
 	}
 	var buffer [keyOnStack]byte
+	var bytes []byte
 	if text, ok := key[0].(string); ok && t.textKey != nil {
-		bytes := appendKeyText(buffer[:0], text)
-		return t.find(xxh3.Hash(bytes, t.seed), bytes)
+		bytes = appendKeyText(buffer[:0], text)
+	} else if bytes, ok = t.appendKey(buffer[:0], key); !ok {
+		return t.getRespelled(key, nil, problem)
 	}
-	bytes, ok := t.appendKey(buffer[:0], key)
-	if !ok {
-		t.warnOfMisfit(key)
-		return t.absent(t.hashOfMisfit())
+	hash := xxh3.Hash(bytes, t.seed)
+	if record, ok := t.find(hash, bytes); ok {
+		return record, true
+	} else if t.hasSpellings && slices.ContainsFunc(key, mayBeSpelledOtherwise) {
+		return t.getRespelled(key, bytes, problem)
 	}
-	return t.find(xxh3.Hash(bytes, t.seed), bytes)
+	return t.absent(hash, problem)
 }
 
-// warnOfMisfit logs a value whose type its field cannot have. Nulls and unknown enumerants are no mistakes.
-func (t *Table) warnOfMisfit(key []any) {
-	for at, path := range t.key {
-		typ := path[len(path)-1].typ
-		if value := converted(key[at], typ); !isNull(value) && typ.kind != kindEnum && !fitsKeyField(value, typ) {
-			t.misuses.logOnce(fmt.Sprintf("hollowcast: the key %s.%s is %s, but a lookup got a %v that does not fit, so it finds nothing",
-				t.name, nameOf(path), strings.TrimSpace(typ.name+" "+typ.label), reflect.TypeOf(key[at])))
+// getRespelled is the slow way for a key that does not fit, or whose bytes were tried and not found.
+func (t *Table) getRespelled(key []any, tried []byte, problem *error) (Record, bool) {
+	var buffer [keyOnStack]byte
+	bytes, err := t.appendStoredKey(buffer[:0], key)
+	if err != nil {
+		raise(err, problem)
+		return Record{}, false
+	}
+	hash := t.hashOf(bytes)
+	if len(bytes) > 0 && string(bytes) != string(tried) {
+		if record, ok := t.find(hash, bytes); ok {
+			return record, true
 		}
 	}
+	return t.absent(hash, problem)
+}
+
+// appendStoredKey appends the bytes of a key in its stored spelling. It returns no bytes for a key that no record can
+// have, and an error for a mistake of the program.
+func (t *Table) appendStoredKey(bytes []byte, key []any) ([]byte, error) {
+	if len(t.key) == 0 {
+		return nil, mistake("%s has no key; iterate over its records, or declare an index", t.name)
+	} else if len(key) != len(t.key) {
+		return nil, mistake("the key of %s has the fields %q, but got %d values", t.name, t.keyNames(), len(key))
+	}
+	isPossible := true
+	for at, path := range t.key {
+		typ, ok := path[len(path)-1].typ, false
+		if bytes, ok = appendRespelledKeyField(bytes, key[at], typ); !ok && hasWrongType(key[at], typ) {
+			return nil, mistake("the key of %s has %s in its field %s, but got a %v", t.name, typ.spelling(),
+				nameOf(path), reflect.TypeOf(key[at]))
+		}
+		isPossible = isPossible && ok
+	}
+	if !isPossible {
+		return nil, nil
+	}
+	return bytes, nil
 }
 
 // GetMany finds the records of many keys of one field, and skips the keys that have none. That is faster than one
@@ -221,10 +257,10 @@ func (t *Table) appendKey(bytes []byte, key []any) ([]byte, bool) {
 }
 
 // getInteger is the short way to a record that has not changed since the shards were written.
-func (t *Table) getInteger(number integer) (Record, bool) {
+func (t *Table) getInteger(number integer, problem *error) (Record, bool) {
 	field := t.integerKey
 	if !number.fits(field.typ) {
-		return t.absent(t.hashOfMisfit())
+		return t.absent(t.hashOfMisfit(), problem)
 	}
 	key, hash := number.bits, uint64(0)
 	if field.typ.width == 64 {
@@ -244,12 +280,15 @@ func (t *Table) getInteger(number integer) (Record, bool) {
 			return record, true
 		}
 		if marks&touched == 0 {
-			return t.absent(hash)
+			return t.absent(hash, problem)
 		}
 	}
 	var bytes [8]byte
 	binary.LittleEndian.PutUint64(bytes[:], key)
-	return t.find(hash, bytes[:field.typ.width/8])
+	if record, ok := t.find(hash, bytes[:field.typ.width/8]); ok {
+		return record, true
+	}
+	return t.absent(hash, problem)
 }
 
 // shardOf returns the shard of a hash, or nil if that has no rows.
@@ -272,7 +311,7 @@ func (t *Table) find(hash uint64, key []byte) (Record, bool) {
 			return record, true
 		}
 		if marks&touched == 0 {
-			return t.absent(hash)
+			return Record{}, false
 		}
 	}
 	for _, level := range t.levels {
@@ -291,7 +330,7 @@ func (t *Table) find(hash uint64, key []byte) (Record, bool) {
 			}
 		}
 	}
-	return t.absent(hash)
+	return Record{}, false
 }
 
 func (t *Table) hasKey(record Record, key []byte) bool {

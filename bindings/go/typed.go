@@ -8,16 +8,21 @@ type AnyRecord interface{ ~recordFields }
 // TypedIndex is an [Index] that returns the records of generated code.
 type TypedIndex[R AnyRecord] struct{ index *Index }
 
-// IndexOf returns an index of a table for generated code. An index of another type is a misuse, see [Strict].
+// IndexOf returns an index of a table for generated code. It panics if the type has no such index.
 func IndexOf[R AnyRecord](table *Table, name string) TypedIndex[R] {
-	if table == nil {
-		return TypedIndex[R]{}
+	return TypedIndex[R]{table.index(name, nil)}
+}
+
+// index returns an index of the table, or else raises an error. A nil table has an empty index of each name.
+func (t *Table) index(name string, problem *error) *Index {
+	if t == nil {
+		return nil
 	}
-	index := table.indexes[name]
+	index := t.indexes[name]
 	if index == nil {
-		table.misuses.report(name, "is not declared for the type "+table.name)
+		raise(mistake("the index %q is not declared for the type %s", name, t.name), problem)
 	}
-	return TypedIndex[R]{index}
+	return index
 }
 
 // Get is like [Index.Get].
@@ -29,7 +34,7 @@ func (x TypedIndex[R]) Get(values ...any) (R, bool) {
 // Find is like [Index.Find].
 func (x TypedIndex[R]) Find(values ...any) iter.Seq[R] {
 	return func(yield func(R) bool) {
-		x.index.find(values, func(record Record) bool { return yield(R(record)) })
+		x.index.find(values, nil, func(record Record) bool { return yield(R(record)) })
 	}
 }
 
@@ -57,7 +62,7 @@ func IntervalIndexOf[R AnyRecord](table *Table, name string) TypedIntervalIndex[
 	}
 	index := table.intervals[name]
 	if index == nil {
-		table.misuses.report(name, "is not declared with IntervalIndex for the type "+table.name)
+		panic(mistake("the index %q is not declared with IntervalIndex for the type %s", name, table.name))
 	}
 	return TypedIntervalIndex[R]{index}
 }

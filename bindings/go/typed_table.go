@@ -4,16 +4,34 @@ import "iter"
 
 // TypedTable is a [Table] that returns your own structs, by the rules of [Record.Decode]. A read pays only for the
 // fields of T, so declare a small struct for each use. The results are copies, which do not keep their version alive.
-type TypedTable[T any] struct{ table *Table }
+type TypedTable[T any] struct {
+	table *Table
+	state *State
+	name  string
+}
 
 // TableOf returns the records of a type in one version. It is as cheap as [State.Table], so call it for each request.
-// The table is empty if the version has no such type, or it is not loaded.
-func TableOf[T any](state *State, name string) TypedTable[T] { return TypedTable[T]{state.Table(name)} }
+// If the version has no such type, or it is not loaded, each read returns [ErrNotFound]. The nil state that a listener
+// gets at the start has no records.
+func TableOf[T any](state *State, name string) TypedTable[T] {
+	return TypedTable[T]{state.Table(name), state, name}
+}
+
+// missing returns the error if the version lacks the type.
+func (t TypedTable[T]) missing() error {
+	if t.table != nil || t.state == nil {
+		return nil
+	}
+	return t.state.lacksType(t.name)
+}
 
 // Get finds a record by its key, which has the forms of [Table.Get], and tells whether there is one.
-// The error is that of [Record.Decode], or a [*ForeignKeyError] for a key of another [Part].
+// The error is that of [Table.Lookup] or [Record.Decode].
 func (t TypedTable[T]) Get(key ...any) (value T, ok bool, err error) {
-	record, ok, err := t.table.Lookup(key...)
+	if t.table == nil {
+		return value, false, t.missing()
+	}
+	record, ok := t.table.get(key, &err)
 	if ok {
 		value, err = decoded[T](record)
 	}
@@ -21,16 +39,23 @@ func (t TypedTable[T]) Get(key ...any) (value T, ok bool, err error) {
 }
 
 // Find is like [Index.Find], and yields each record with the error of [Record.Decode].
-// An index of another type is a misuse, see [Strict].
+// Where an [Index] would panic, it yields only that error.
 func (t TypedTable[T]) Find(index string, values ...any) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		IndexOf[Record](t.table, index).index.find(values, func(record Record) bool { return yield(decoded[T](record)) })
+		err := t.missing()
+		t.table.index(index, &err).find(values, &err, func(record Record) bool { return yield(decoded[T](record)) })
+		if err != nil {
+			yield(*new(T), err)
+		}
 	}
 }
 
 // All is like [Table.All], and yields each record with the error of [Record.Decode].
 func (t TypedTable[T]) All() iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
+		if err := t.missing(); err != nil {
+			yield(*new(T), err)
+		}
 		t.table.All()(func(record Record) bool { return yield(decoded[T](record)) })
 	}
 }

@@ -2,8 +2,6 @@ package hollowcast
 
 import (
 	"encoding/json"
-	"fmt"
-	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -41,10 +39,10 @@ func (n *FieldNames) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// fieldWatch tells the agent which fields the program names, and logs those of them that a version does not fill.
+// fieldWatch tells the agent which fields the program names, and keeps those of them that a version does not fill.
 //
-// The agent decides which these are. The watch compares names itself only when a name is new, so that the warning
-// comes before the value.
+// The agent decides which these are. The watch compares names itself only when a name is new, so that the status has
+// the field as soon as it is read.
 type fieldWatch struct {
 	mutex sync.Mutex
 	// named has the line `reads` for each name such as Item.price.
@@ -66,20 +64,19 @@ func (w *fieldWatch) name(structName, field, spelling string) {
 	if w == nil {
 		return
 	}
-	w.change(func() []string {
-		name := structName + "." + field
-		if w.named[name] != "" {
-			return nil
-		}
-		w.named[name] = lines.Format("reads", structName, field, spelling)
-		if w.agent != nil {
-			w.agent.send(w.named[name])
-		}
-		if w.listed[name] {
-			return []string{name}
-		}
-		return nil
-	})
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	name := structName + "." + field
+	if w.named[name] != "" {
+		return
+	}
+	w.named[name] = lines.Format("reads", structName, field, spelling)
+	if w.agent != nil {
+		w.agent.send(w.named[name])
+	}
+	if w.listed[name] {
+		w.unfilled[name] = true
+	}
 }
 
 // connect sends all names to an agent, unless it has them.
@@ -96,24 +93,22 @@ func (w *fieldWatch) connect(agent *connection) {
 
 // show takes the state that the program is about to see.
 func (w *fieldWatch) show(state *State, isSame bool) {
-	w.change(func() []string {
-		w.version, w.listed = state.version, setOf(state.unfilled)
-		if !isSame {
-			kept := setOf(state.readsUnfilled)
-			maps.DeleteFunc(w.unfilled, func(name string, _ bool) bool { return !kept[name] })
-		}
-		return state.readsUnfilled
-	})
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	w.version, w.listed = state.version, setOf(state.unfilled)
+	if !isSame {
+		clear(w.unfilled)
+	}
+	maps.Copy(w.unfilled, setOf(state.readsUnfilled))
 }
 
 // add takes a line `reads-unfilled`.
 func (w *fieldWatch) add(line lines.Line) {
-	w.change(func() []string {
-		if line.Number(1) != w.version {
-			return nil
-		}
-		return texts(line.From(2))
-	})
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if line.Number(1) == w.version {
+		maps.Copy(w.unfilled, setOf(texts(line.From(2))))
+	}
 }
 
 // names returns the named fields that the shown version does not fill.
@@ -121,29 +116,6 @@ func (w *fieldWatch) names() FieldNames {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	return FieldNames{strings.Join(slices.Sorted(maps.Keys(w.unfilled)), "\x00")}
-}
-
-// change calls a function under the lock, and adds the unfilled fields that it returns. It logs the new ones after the
-// lock, because a handler of the log may ask for the status.
-func (w *fieldWatch) change(find func() []string) {
-	var warnings []string
-	w.mutex.Lock()
-	for _, name := range find() {
-		if w.unfilled[name] {
-			continue
-		}
-		w.unfilled[name] = true
-		cause := fmt.Sprintf("version %d lacks %s", w.version, name)
-		if w.listed[name] {
-			cause = fmt.Sprintf("the producer of version %d no longer writes %s", w.version, name)
-		}
-		warnings = append(warnings, cause)
-	}
-	w.mutex.Unlock()
-	for _, cause := range warnings {
-		slog.Warn("hollowcast: " + cause + ", so this program reads it as null, 0 or another default; " +
-			"stop reading the field, or restore it in the producer")
-	}
 }
 
 // watch returns the function to call when the program reads a field.
@@ -166,6 +138,43 @@ func noteRead(fields ...*slot) {
 // noteMissing notes that the program reads a field which the struct lacks.
 func (l *layout) noteMissing(field, spelling string) {
 	l.watch.name(l.name, l.prefix+field, spelling)
+}
+
+// mostProbedRecords bounds the time that the refusal of a version takes.
+const mostProbedRecords = 10_000
+
+// lacksValues tells whether the records have the struct of an unfilled field, but no value in that field. An upsert
+// without the field makes it unfilled too, but then the other records keep their values.
+func (t *Table) lacksValues(path []member) bool {
+	var buffer RowBuffer
+	hasStruct, probed := false, 0
+	var hasValue func(v Value, path []member) bool
+	hasValue = func(v Value, path []member) bool {
+		for element := range v.All() {
+			if hasValue(element, path) {
+				return true
+			}
+		}
+		if v.IsNull() || v.kind() != kindStruct {
+			return false
+		}
+		field := path[0]
+		if v = field.of(v.Record()); len(path) > 1 {
+			return hasValue(v, path[1:])
+		}
+		hasStruct = true
+		// A number that cannot be null has its default if nobody has written it.
+		return !v.IsNull() && (field.typ.isPointer() || field.conditions != nil || v.bits != field.defaultBits)
+	}
+	root := &valueType{kind: kindStruct, layout: t.layout}
+	for record := range t.All() {
+		if hasValue(record.Unpack(&buffer).asValue(root), path) {
+			return false
+		} else if probed++; probed == mostProbedRecords {
+			break
+		}
+	}
+	return hasStruct
 }
 
 func setOf(names []string) map[string]bool {

@@ -1,11 +1,8 @@
 package hollowcast_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
-	"log"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,13 +17,9 @@ func grown(t *testing.T) history {
 
 func unfilled(consumer *hollowcast.Consumer) string { return consumer.Status().UnfilledFields.String() }
 
-func TestNamedFieldsThatARollbackLeavesUnfilledAreLoggedOnce(t *testing.T) {
-	var logged bytes.Buffer
-	log.SetOutput(&logged)
-	defer log.SetOutput(os.Stderr)
+func TestNamedFieldsThatARollbackLeavesUnfilledAreInTheStatus(t *testing.T) {
 	h := grown(t)
-	consumer := h.open(hollowcast.Require("Item", map[string]string{"size.cm": "Int64"}),
-		hollowcast.HashIndex("rank", "Item", "rank"))
+	consumer := h.open(hollowcast.RequireStruct[struct{ Size *struct{ Cm int } }]("Item"), hollowcast.HashIndex("rank", "Item", "rank"))
 	equal(t, item(consumer.State(), 1).Decode(&struct{ Quota int }{}), nil)
 	equal(t, unfilled(consumer), "")
 
@@ -44,14 +37,11 @@ func TestNamedFieldsThatARollbackLeavesUnfilledAreLoggedOnce(t *testing.T) {
 	refreshed(t, consumer)
 	equal(t, consumer.Pin(t.Context(), 2), nil)
 	equal(t, unfilled(consumer), "")
-	equal(t, consumer.Close(), nil)
-	equal(t, strings.Count(logged.String(), "version 3 no longer writes"), 4)
-	equal(t, strings.Count(logged.String(), "so this program"), 4)
 }
 
 func TestAFieldOfAStructIsUnfilledWhileTheSchemaLacksIt(t *testing.T) {
 	consumer := grown(t).open(hollowcast.Pinned(1))
-	equal(t, item(consumer.State(), 1).Decode(&struct{ ID, Quota int }{}), nil)
+	equal(t, item(consumer.State(), 1).Decode(&struct{ ID, Quota *int }{}), nil)
 	until(t, "the agent's answer", func() bool { return unfilled(consumer) == "Item.Quota" })
 	equal(t, consumer.Unpin(t.Context()), nil)
 	equal(t, unfilled(consumer), "")

@@ -57,16 +57,19 @@ func (v Value) IsNull() bool { return v.kind() == kindUnknown || v.isDefault }
 // Bool returns a Bool.
 func (v Value) Bool() bool { return v.kind() == kindBool && v.bits != 0 }
 
-// Int returns an integer, or the number of an enumerant.
+// Int returns an integer, a float that is a whole number, or the number of an enumerant.
 func (v Value) Int() int64 {
 	switch v.kind() {
 	case kindInt:
 		return int64(v.bits) << (64 - v.typ.width) >> (64 - v.typ.width)
 	case kindUint, kindEnum:
 		return int64(v.bits)
-	default:
-		return 0
+	case kindFloat:
+		if number := v.float(); number == float64(int64(number)) {
+			return int64(number)
+		}
 	}
+	return 0
 }
 
 // Uint returns an unsigned integer.
@@ -74,16 +77,23 @@ func (v Value) Uint() uint64 { return uint64(v.Int()) }
 
 // Float returns any number.
 func (v Value) Float() float64 {
-	switch {
-	case v.kind() == kindUint:
+	switch v.kind() {
+	case kindFloat:
+		return v.float()
+	case kindInt:
+		return float64(int64(v.bits) << (64 - v.typ.width) >> (64 - v.typ.width))
+	case kindUint, kindEnum:
 		return float64(v.bits)
-	case v.kind() != kindFloat:
-		return float64(v.Int())
-	case v.typ.width == 32:
-		return float64(math.Float32frombits(uint32(v.bits)))
 	default:
-		return math.Float64frombits(v.bits)
+		return 0
 	}
+}
+
+func (v Value) float() float64 {
+	if v.typ.width == 32 {
+		return float64(math.Float32frombits(uint32(v.bits)))
+	}
+	return math.Float64frombits(v.bits)
 }
 
 // Text returns a copy of a Text, or the name of an enumerant.

@@ -1,17 +1,13 @@
 package hollowcast_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
-	"log"
 	"math"
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -150,7 +146,7 @@ func TestDecodeFillsTimesAndDurations(t *testing.T) {
 		struct Timed { took @0 :Int64 $H.logical("duration(us)"); note @1 :Text; }`))
 	type timed struct {
 		Took time.Duration
-		Note string
+		Note *string
 	}
 	type Embedded struct{ Day time.Time }
 	type decoded struct {
@@ -168,11 +164,12 @@ func TestDecodeFillsTimesAndDurations(t *testing.T) {
 		Window       *timed
 	}
 	timeout, ides := 1500*time.Millisecond, time.Date(-44, 3, 15, 0, 0, 0, 0, time.UTC)
+	note := "n"
 	expected := decoded{
 		Embedded: &Embedded{time.Date(2026, 3, 4, 0, 0, 0, 0, time.UTC)}, Timeout: &timeout, Raw: 2, Plain: 3,
 		Opens: 570 * time.Minute, Local: time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC),
 		End: time.Date(999999, 1, 1, 0, 0, 0, 0, time.UTC), X: float32(math.Inf(-1)), Days: [1][]*time.Time{{&ides, nil}},
-		Steps: map[int]time.Duration{7: time.Minute}, ByName: map[string]timed{"a": {5000, "n"}}, Window: &timed{Took: 6000},
+		Steps: map[int]time.Duration{7: time.Minute}, ByName: map[string]timed{"a": {5000, &note}}, Window: &timed{Took: 6000},
 	}
 	record := item(h.open().State(), 1)
 	var found decoded
@@ -186,38 +183,4 @@ func TestDecodeFillsTimesAndDurations(t *testing.T) {
 	for _, target := range []any{nil, found, (*decoded)(nil), &struct{ Wait time.Time }{}, &struct{ Day time.Duration }{}} {
 		equal(t, record.Decode(target) != nil, true)
 	}
-}
-
-func TestAMisusedIndexLogsOnceOrPanics(t *testing.T) {
-	h := newHistory(t).publish(`{"id":1,"stock":3,"name":"a"}`, "--key=id")
-	indexes := []hollowcast.Option{hollowcast.HashIndex("hashed", "Item", "stock", "name"), hollowcast.SortedIndex("sorted", "Item", "stock")}
-	lenient, strict := h.open(indexes...).State(), h.open(append(indexes, hollowcast.Strict())...).State()
-	var logged bytes.Buffer
-	log.SetOutput(&logged)
-	defer log.SetOutput(os.Stderr)
-	type state = *hollowcast.State
-	type records = iter.Seq[hollowcast.Record]
-	for reason, misuse := range map[string]func(state) records{
-		`"typo" is not declared`:         func(s state) records { return s.Index("typo").Find(3) },
-		"not declared with Sorted":       func(s state) records { return s.Index("hashed").Backward().All() },
-		"2 fields, but got 1 values":     func(s state) records { return s.Index("hashed").Find(3) },
-		"1 fields, but got 2 values":     func(s state) records { return s.Index("sorted").StartingWith(3, 4) },
-		"Int64 in field 1, but got a f":  func(s state) records { return s.Index("sorted").Range(nil, []any{3.5}) },
-		"Text in field 2, but got a int": func(s state) records { return s.Index("hashed").Find(3, 4) },
-	} {
-		for range 2 {
-			equal(t, len(slices.Collect(misuse(lenient))), 0)
-		}
-		equal(t, strings.Count(logged.String(), reason), 1)
-		func() {
-			defer func() {
-				err, _ := recover().(error)
-				contains(t, err, reason)
-				equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
-			}()
-			_ = slices.Collect(misuse(strict))
-		}()
-	}
-	equal(t, len(slices.Collect(strict.Index("hashed").Find(nil, "b"))), 0)
-	equal(t, len(slices.Collect(strict.Index("sorted").Range([]any{uint8(3)}, nil))), 1)
 }

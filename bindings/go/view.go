@@ -2,6 +2,7 @@ package hollowcast
 
 import (
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -17,7 +18,6 @@ type viewReader struct {
 	// folder is the state directory, if the reader sees it at another path than the agent.
 	folder  string
 	used    *usage
-	misuses *misuses
 	fields  *fieldWatch
 	files   []*mapping
 	table   *Table
@@ -38,7 +38,7 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 	v.state = &State{
 		version: first.Number(1), dataset: first.Word(2), content: first.Word(3),
 		tags: map[string]string{}, tables: map[string]*Table{}, indexes: map[string]*Index{}, files: map[string]*mapping{},
-		intervals: map[string]*Intervals{}, misuses: v.misuses,
+		intervals: map[string]*Intervals{},
 	}
 	for _, line := range view[1:] {
 		switch line[0] {
@@ -148,12 +148,14 @@ func (v *viewReader) beginRun(line lines.Line, parts []string) {
 	v.run = &v.index.runs[len(v.index.runs)-1]
 }
 
-// warning logs a warning about intervals at once. That of a sorted index waits for a range over its field.
+// warning logs what the agent says about an index of intervals, unless it has said so for the last version.
 func (v *viewReader) warning(text string) {
-	if v.index.isSorted {
-		v.index.fields[len(v.index.fields)-1].rangeWarning = "hollowcast: " + text
-	} else {
-		v.misuses.logOnce("hollowcast: " + text)
+	name := v.index.name
+	if index := v.state.intervals[name]; index != nil {
+		index.warning = text
+		if v.before == nil || v.before.intervals[name] == nil || v.before.intervals[name].warning != text {
+			slog.Warn("hollowcast: " + text)
+		}
 	}
 }
 
@@ -161,10 +163,12 @@ func (v *viewReader) beginTable(line lines.Line) {
 	table := &Table{
 		name: line.Text(1), layout: v.state.schema.layouts[line.Text(2)],
 		count: int(line.Number(3)), seed: line.Number(4), rangeCount: 1, files: v.state.files,
-		indexes: map[string]*Index{}, intervals: map[string]*Intervals{}, misuses: v.misuses,
+		indexes: map[string]*Index{}, intervals: map[string]*Intervals{},
 	}
 	for _, word := range line.From(5) {
-		table.key = append(table.key, table.layout.path(word))
+		path := table.layout.path(word)
+		table.key = append(table.key, path)
+		table.hasSpellings = table.hasSpellings || path[len(path)-1].typ.hasSpellings()
 	}
 	if key := table.key; len(key) == 1 && key[0][0].typ.isWideInteger() && key[0][0].conditions == nil {
 		table.integerKey = key[0][0]

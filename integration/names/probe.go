@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"time"
 
 	"hollowcast"
 )
@@ -31,13 +30,7 @@ func read[T untagged | snakeTag | camelTag](url string, options ...hollowcast.Op
 	if err != nil {
 		return "", err
 	}
-	price := untagged(item).UnitPrice
-	// The agent reports a missing field a moment after the read.
-	deadline := time.Now().Add(10 * time.Second)
-	for price == 0 && consumer.Status().UnfilledFields.String() == "" && time.Now().Before(deadline) {
-		time.Sleep(5 * time.Millisecond)
-	}
-	return fmt.Sprintf("%d\t%s", price, consumer.Status().UnfilledFields), nil
+	return fmt.Sprintf("%d\t%s", untagged(item).UnitPrice, consumer.Status().UnfilledFields), nil
 }
 
 func main() {

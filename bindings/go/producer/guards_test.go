@@ -54,17 +54,15 @@ func TestALostFieldIsRefusedUntilItIsAllowed(t *testing.T) {
 	equal(t, decoded[renamed](t, dataset.Open().State(), "Item", "T-1").Price, 19.5)
 }
 
-func TestAReaderWarnsOnceOfEachLostFieldThatItReads(t *testing.T) {
+func TestAReaderListsEachLostFieldThatItReads(t *testing.T) {
 	type before struct {
 		Stock, Size, Unread, Count int
 		Cost                       string
 	}
 	type after struct{ Count int }
-	var logged bytes.Buffer
-	log.SetOutput(&logged)
-	defer log.SetOutput(os.Stderr)
 	dataset := hollowcasttest.New(t).Produce(holding(before{7, 5, 8, 1, "19.50"}))
-	consumer := dataset.Open(hollowcast.Require("Holder", map[string]string{"Value.Stock": "Int64", "Value.Count": "Int64"}))
+	consumer := dataset.Open(hollowcast.Require("Holder", map[string]string{"Value.Stock": "Int64?", "Value.Count": "Int64"}))
+	needing := dataset.Open(hollowcast.RequireStruct[holder[struct{ Stock int }]]("Holder"), hollowcast.OnFailure(func(error) {}))
 	for count := range 2 {
 		dataset.Produce(holding(after{count}))
 		equal(t, consumer.Refresh(t.Context()), nil)
@@ -72,10 +70,9 @@ func TestAReaderWarnsOnceOfEachLostFieldThatItReads(t *testing.T) {
 	}
 	record, _ := consumer.State().Table("Holder").Get(1)
 	hollowcast.NewField("Size").Of(record.Field("Value").Record())
-	equal(t, consumer.Close(), nil)
-	for part, count := range map[string]int{"of version 2": 2, "so this program": 3, ".Size, so this": 1, ".Stock, so this": 1, ".Cost, so this": 1} {
-		equal(t, strings.Count(logged.String(), part), count)
-	}
+	equal(t, consumer.Status().UnfilledFields.String(), "Holder.Before.Cost, Holder.Before.Size, Holder.Before.Stock")
+	// The stock cannot be null, so this consumer would have read 0.
+	fails(t, needing.Refresh(t.Context()), hollowcast.ErrInvalid, "does not populate Holder.Before.Stock")
 }
 
 func TestGeneratedCodeDoesNotHideALostField(t *testing.T) {
@@ -178,7 +175,7 @@ func TestWhatReturnsChangedGetsAWarning(t *testing.T) {
 		"does not sort by value":                        holding(big.NewRat(1, 3)),
 		"Visit.Quoted is stored as text":                odd,
 		"Visit.Local is stored in UTC":                  odd,
-		"Visit.Code is stored and found in lower":       odd,
+		"Visit.Code returns in lower case":              odd,
 	} {
 		warns(t, filepath.Join(t.TempDir(), "dataset"), part, option)
 	}

@@ -61,7 +61,7 @@ func zonedKey(value reflect.Value, _ []byte) string {
 
 func respelledUUID(value reflect.Value, _ []byte) string {
 	text := value.String()
-	return when(len(text) != 36 || text != strings.ToLower(text), "is stored and found in lower case with hyphens; spell it so, or use a UUID type")
+	return when(len(text) != 36 || text != strings.ToLower(text), "returns in lower case with hyphens; spell it so, or use a UUID type")
 }
 
 // readBack decodes each value that a type writes by itself, since only that shows whether it returns. A value that

@@ -225,7 +225,7 @@ func TestRecordsAreValues(t *testing.T) {
 func TestIndexesAndChanges(t *testing.T) {
 	var changes []string
 	consumer := open(t, "shop", shop.Require(), hollowcast.Pinned(2), hollowcast.SortedIndex("by_tiny", "Item", "tiny"),
-		hollowcast.Strict(), hollowcast.OnChange(func(old, next *hollowcast.State) {
+		hollowcast.OnChange(func(old, next *hollowcast.State) {
 			for change := range shop.NewItemTable(next).ChangesSince(shop.NewItemTable(old)) {
 				changes = append(changes, fmt.Sprintln(change.Kind, change.Key, change.Old.Later(), change.New.Later()))
 			}

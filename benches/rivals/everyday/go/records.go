@@ -48,7 +48,7 @@ type Support struct {
 	VersionAdded    string   `json:"version_added,omitempty"`
 	VersionRemoved  string   `json:"version_removed,omitempty"`
 	VersionLast     string   `json:"version_last,omitempty"`
-	Partial         bool     `json:"partial_implementation,omitempty"`
+	Partial         *bool    `json:"partial_implementation,omitempty"`
 	Prefix          string   `json:"prefix,omitempty"`
 	AlternativeName string   `json:"alternative_name,omitempty"`
 	Flags           []Flag   `json:"flags,omitempty"`

@@ -62,7 +62,7 @@ func returnEqual(t *testing.T, dataset *hollowcasttest.Dataset, objects []object
 	for _, name := range indexed {
 		options = append(options, hollowcast.SortedIndex(name, "Object", name))
 	}
-	state := dataset.Open(append(options, hollowcast.Strict())...).State()
+	state := dataset.Open(options...).State()
 	for _, given := range objects {
 		equal(t, decoded[object](t, state.Table("Object"), given.ID), given)
 		record, _ := state.Table("Object").Get(given.ID)
@@ -143,7 +143,7 @@ func ascending[K any](t *testing.T, keys ...K) {
 			records = append(records, keyed[K]{key, rank})
 		}
 		dataset := hollowcasttest.New(t).Produce(producer.All(records))
-		consumer := dataset.Open(hollowcast.SortedIndex("keys", "Keyed", "Key"), hollowcast.Strict())
+		consumer := dataset.Open(hollowcast.SortedIndex("keys", "Keyed", "Key"))
 		sorted := slices.Collect(consumer.State().Index("keys").Range([]any{keys[0]}, nil))
 		equal(t, len(sorted), len(keys))
 		for rank, key := range keys {
