@@ -32,7 +32,10 @@ export type Timestamp = Date & { readonly exact?: string };
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- Without a shape, only the program knows the fields.
 export type Fields = Record<string, any>;
 
-/** The value of a field of a key, in the form that records have it. An enum may also be a number, and a timestamp a text. */
+/**
+ * The value of a field of a key, in the form that records have it. An enum may also be a number, and a timestamp a text.
+ * A `Date` for a `date` must be midnight in UTC, except in the bound of a range.
+ */
 export type KeyValue = string | number | bigint | boolean | Uint8Array | Date;
 
 /** A key of several fields is an array. */
@@ -62,13 +65,16 @@ export interface Shape<R = Fields, K = Key> {
   readonly name: string;
   /** The names of the fields of the key, in order. */
   readonly key?: readonly string[];
-  /** The fields that a version must have, with their types. */
+  /** The fields that a version must have, with their types. In `require`, it must also populate them. Null stays null. */
   readonly fields?: Readonly<Record<string, string>>;
-  /** Fields that earlier versions may lack. A version that drops one, or gives it another type, is refused. */
+  /** Fields that a version may lack or no longer populate. They then read as null. Another type is refused. */
   readonly optional?: Readonly<Record<string, string>>;
+  /** The fields that must be references, with the types that they refer to, such as `{ brand: "Brand" }`. */
+  readonly references?: Readonly<Record<string, string>>;
   /**
-   * Whether all fields are listed. An optional field may then not be missing beside an unlisted one, as after a renaming,
-   * and those of `fields` may not be optional values.
+   * Whether all fields are listed, as in generated code. An optional field may then not be dropped, or be missing beside
+   * an unlisted one, as after a renaming. Whole records of an earlier version lack its property. The fields of `fields`
+   * may not be optional values, but need not be populated, because the program may not read them.
    */
   readonly complete?: boolean;
   /** A further test, which throws to refuse the version. */
@@ -383,14 +389,16 @@ export class Index<R = Fields> {
   select<F extends keyof R & string>(...fields: readonly F[]): Index<Pick<R, F>>;
   select<F extends keyof R & string>(fields: readonly F[]): Index<Pick<R, F>>;
   /** Returns the first record that {@link find} would return. */
-  get(key: IndexKey): R | undefined;
+  get(key: IndexKey, options?: ScanOptions): R | undefined;
   /**
    * Iterates over the records whose fields have these values. A sorted index needs only the leading ones.
    *
    * An index of intervals takes one value after those of the fields that must be equal, and finds the records that
    * contain it. The innermost is first: the one that begins last, and of those the one that ends first.
+   *
+   * Only a sorted index takes the option `reverse`.
    */
-  find(key: IndexKey): RecordIterator<R>;
+  find(key: IndexKey, options?: ScanOptions): RecordIterator<R>;
   /** As {@link find} on a sorted index, but a text in the last value is a prefix. Without values, it finds all records. */
   startingWith(key?: IndexKey, options?: ScanOptions): RecordIterator<R>;
   /**

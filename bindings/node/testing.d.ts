@@ -13,7 +13,7 @@ export class TestDataset {
   readonly url: string;
   /**
    * Gives the columns of later versions the types that generated code expects: pass its `shapes`. The first version then
-   * has all their types and columns, also those that its records lack.
+   * has all their types, columns and references, also those that its records lack.
    */
   like(shapes: readonly Shape<unknown, unknown>[]): this;
   /** States types as `--column` does, such as `"price=decimal(9,2)"`. They prevail over those of {@link like}. */

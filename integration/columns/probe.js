@@ -4,14 +4,18 @@
 const { createInterface } = require("node:readline");
 const hollowcast = require("../../bindings/node");
 
+/** The program that refuses a version which does not populate its fields. */
+const NEEDS_VALUES = "Quotas";
+
 const consumers = new Map();
 const warnings = [];
 process.on("warning", (warning) => warnings.push(warning.message));
 
-async function perform(verb, name, url, _program, ...types) {
+async function perform(verb, name, url, program, ...types) {
   if (verb === "open") {
     const fields = Object.fromEntries(types.map((type) => type.split("=")));
-    const options = { name, require: [{ name: "Item", fields }], wait: 0, pollInterval: 3_600_000 };
+    const shape = program === NEEDS_VALUES ? { fields } : { optional: fields };
+    const options = { name, require: [{ name: "Item", ...shape }], wait: 0, pollInterval: 3_600_000 };
     consumers.set(name, await hollowcast.open(url, options));
   } else if (verb === "refresh") {
     await consumers.get(name).refresh();

@@ -32,6 +32,8 @@ class Reader:
     def __init__(self, language: str, probe: Probe, program: str) -> None:
         self.probe, self.program, self.fields = probe, program, PROGRAMS[program]
         self.name = f"{program}-{language}".lower()
+        self.needs_values = program == "Quotas" and language in ("Go", "Node.js")
+        self.logs_unfilled = language != "Go"
         self.is_open = False
         self.known: list[str] = []
         """The unfilled fields in its status at the last check, which need no new warning."""
@@ -46,8 +48,11 @@ class Reader:
             self.is_open, self.known = "version" in answer, []
         error, warnings = answer.get("error"), list(answer["warnings"])
         is_behind = not self.is_open or versions(answer["version"]) is not versions(target)
-        # Only a version with other fields or types may be refused.
-        if is_behind and versions(target).fits(self.program):
+        must_refuse = self.needs_values and not self.fields.keys() <= versions(target).filled
+        if must_refuse and not is_behind:
+            return [f"follows version {target}, which does not populate its fields"]
+        # Otherwise, only a version with other fields or types may be refused.
+        if is_behind and not must_refuse and versions(target).fits(self.program):
             return [f"has version {answer.get('version')} instead of {target}: {error}"]
         if not self.is_open:
             return []
@@ -57,7 +62,8 @@ class Reader:
             others = [warning for warning in warnings if "refuses version" not in warning]
             is_silent = is_behind and not error and others == warnings
             silence = [f"stays at version {answer['version']} in silence"] if is_silent else []
-            return silence + self.wrong_status(answer, version) + self.wrong_warnings(answer, others)
+            logged = self.wrong_warnings(answer, others) if self.logs_unfilled else others
+            return silence + self.wrong_status(answer, version) + logged
 
         def look_again() -> list[str]:
             answer.update(self.probe.ask("look", self.name))

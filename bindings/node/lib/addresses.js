@@ -2,6 +2,7 @@
 "use strict";
 
 const { addon } = require("./addon.js");
+const { DAY } = require("./dates.js");
 
 /** @typedef {import("./schema.js").Member | undefined} Member */
 /** @typedef {Pick<import("./logical.js").Form, "store"> | undefined} Storing */
@@ -20,6 +21,15 @@ function withoutInteger(value) {
  * @returns {Storing}
  */
 function searchedForm(member) {
+  return member?.label === "date" ? DAY : boundForm(member);
+}
+
+/**
+ * Returns the form of a field in the bound of a range, which may lie between two days.
+ * @param {Member} member
+ * @returns {Storing}
+ */
+function boundForm(member) {
   return member?.label === "ip" || member?.label === "network" ? { store: withoutInteger } : member?.form;
 }
 
@@ -29,9 +39,9 @@ function searchedForm(member) {
  * @returns {Storing}
  */
 function keyForm(member) {
-  if (member?.label !== "ip" && member?.label !== "network") return member?.form;
+  if (member?.label !== "ip" && member?.label !== "network") return searchedForm(member);
   const isNetwork = member.label === "network";
   return { store: (value) => addon.spellAddress(withoutInteger(value), isNetwork) };
 }
 
-module.exports = { keyForm, searchedForm };
+module.exports = { boundForm, keyForm, searchedForm };

@@ -7,7 +7,7 @@ const { HollowcastError, errorOf, textOf } = require("./error.js");
 const { Held, collect } = require("./held.js");
 const { pinRequest, positionRequest, refreshRequest, settingsOf } = require("./options.js");
 const { Requests, keepAlive } = require("./requests.js");
-const { checkShape, fieldNames, nameOf } = require("./shape.js");
+const { checkPopulated, checkShape, fieldNames, nameOf } = require("./shape.js");
 const { forwardWarning } = require("./search.js");
 const { State } = require("./state.js");
 const { Field } = require("./table.js");
@@ -41,7 +41,7 @@ class Consumer extends EventEmitter {
       if (event.kind === "warning") return forwardWarning(event.message);
       const consumer = consumers.get(event.consumer);
       if (consumer !== undefined) consumer.#receive(event);
-      else if (event.kind === "test") void answer(event, () => true);
+      else if (event.kind === "test") void answer(event, [], () => true);
     });
   }
 
@@ -184,7 +184,7 @@ class Consumer extends EventEmitter {
 
   /** @param {import("./addon.js").Event} event */
   #receive(event) {
-    if (event.kind === "test") return void answer(event, (next, previous) => this.#test(next, previous));
+    if (event.kind === "test") return void answer(event, this.#shapes, (next, previous) => this.#test(next, previous));
     const isFollowing = this.#current !== undefined && !this.#closed;
     if (isFollowing) this.#catchUp();
     if (event.kind === "done") this.#requests.settle(event.request, event.failure);
@@ -207,6 +207,7 @@ class Consumer extends EventEmitter {
         shape,
         previous?.types.includes(shape.name) ? previous.table(shape.name) : undefined,
       );
+      checkPopulated(next.table(shape.name), shape);
     }
     const accept = this.#accept;
     return accept?.(/** @type {any} */ (next), /** @type {any} */ (previous));
@@ -219,7 +220,7 @@ class Consumer extends EventEmitter {
     if (json === undefined) return;
     const { state: description, isChange } = JSON.parse(json);
     const held = new Held(description);
-    const state = new State(held);
+    const state = new State(held, this.#shapes);
     this.#current = { held, state };
     if (previous === undefined) return;
     previous.held.retire();
@@ -249,14 +250,15 @@ function closedError() {
 /**
  * Runs the test of a version, and gives the addon its verdict.
  * @param {import("./addon.js").Event & {kind: "test"}} event
+ * @param {Shape[]} shapes
  * @param {(next: State, previous: State | undefined) => unknown} test
  */
-async function answer({ consumer, next, previous }, test) {
+async function answer({ consumer, next, previous }, shapes, test) {
   const held = (previous === null ? [next] : [next, previous]).map((description) => new Held(description));
   /** @type {string | undefined} */
   let objection;
   try {
-    const verdict = await test(new State(held[0]), held[1] && new State(held[1]));
+    const verdict = await test(new State(held[0], shapes), held[1] && new State(held[1], shapes));
     if (verdict === false) objection = "accept returned false";
   } catch (error) {
     objection = textOf(error);

@@ -55,6 +55,18 @@ const DATE = {
   },
 };
 
+const DAY_MS = 86_400_000;
+
+/** The form of a date in a key. A moment within a day would miss it, and its day depends on the time zone. */
+const DAY = {
+  store(/** @type {unknown} */ value) {
+    const stored = DATE.store(value);
+    if (!isDate(value) || Number.isNaN(value.getTime()) || value.getTime() % DAY_MS === 0) return stored;
+    const remedy = 'pass the day as a text such as "2026-03-04"';
+    throw new TypeError(`a Date for a field of the type date must be midnight in UTC, but is ${stored}; ${remedy}`);
+  },
+};
+
 /** @param {string} text */
 function timeOf(text) {
   if (text.endsWith("infinity")) return text.startsWith("-") ? -LAST_TIME : LAST_TIME;
@@ -73,4 +85,4 @@ function spell(date) {
   return Spelled.textOf(date) ?? date.toJSON()?.replace(".000Z", "Z");
 }
 
-module.exports = { DATE, spell };
+module.exports = { DATE, DAY, spell };

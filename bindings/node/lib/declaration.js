@@ -12,8 +12,12 @@ function declarationOf(shapes, isLeftOut) {
   /** @type {Map<string, Map<string, string>>} the line of each field of each struct */
   const structs = new Map();
   const tables = [];
+  const keyed = shapes.filter((shape) => shape.key !== undefined).map((shape) => shape.name);
   for (const shape of shapes) {
-    const fields = fieldsOf(shape).filter(({ name }) => !isLeftOut(shape.name, name));
+    // A reference needs its target in the same declaration.
+    const declared = Object.entries(shape.references ?? {}).filter(([, target]) => keyed.includes(target));
+    const references = Object.fromEntries(declared);
+    const fields = fieldsOf({ ...shape, references }).filter(({ name }) => !isLeftOut(shape.name, name));
     const key = shape.key?.map((field) => fields.find(({ name }) => name === field)?.path);
     if (key === undefined || key.includes(undefined)) continue;
     tables.push(["table", shape.name, shape.name, ...key].join(" "));
@@ -27,7 +31,7 @@ function declarationOf(shapes, isLeftOut) {
 }
 
 /** @param {import("./shape.js").Shape} shape */
-function fieldsOf({ name: root, fields = {}, optional = {}, complete }) {
+function fieldsOf({ name: root, fields = {}, optional = {}, references = {}, complete }) {
   const listed = Object.entries({ ...fields, ...optional }).map(([name, text]) => {
     const [type, label = "-"] = text.replaceAll("?", "").split(" ");
     return { name, type, label, element: type.replace(/^(List\()*|\)*$/g, "") };
@@ -49,7 +53,8 @@ function fieldsOf({ name: root, fields = {}, optional = {}, complete }) {
     const isKnown = isStruct ? complete : SCALAR.test(element) && (complete || (label === "-" && !name.includes(".")));
     const stored = isStruct ? type.replace(/[^()]+(?=\)|$)/, "Struct($&)") : type;
     const presence = complete && Object.hasOwn(fields, name) ? "required" : "optional";
-    return isKnown ? { name, inner: isStruct && element, ...placeOf(name), words: `${stored} ${presence} ${label}` } : [];
+    const words = `${stored} ${presence} ${label}${Object.hasOwn(references, name) ? ` - ${references[name]}` : ""}`;
+    return isKnown ? { name, inner: isStruct && element, ...placeOf(name), words } : [];
   });
 }
 

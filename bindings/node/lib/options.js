@@ -68,13 +68,21 @@ const RULES = {
  * @param {Record<string, Rule>} rules
  */
 function check(options, rules) {
+  checkNames(options, Object.keys(rules));
   for (const [name, value] of Object.entries(options)) {
-    if (!Object.hasOwn(rules, name)) {
-      throw new TypeError(`there is no option ${name}; the options are ${Object.keys(rules).join(", ")}`);
-    }
     const [expected, test] = rules[name];
     if (value !== undefined && !test(value)) throw new TypeError(`${name} must be ${expected}`);
   }
+}
+
+/**
+ * @param {object} options
+ * @param {string[]} known
+ */
+function checkNames(options, known) {
+  const stranger = Object.keys(options).find((name) => !known.includes(name));
+  if (stranger === undefined) return;
+  throw new TypeError(`there is no option ${stranger}; the options are ${known.join(", ")}`);
 }
 
 /**
@@ -87,7 +95,9 @@ function finite(time) {
 
 /** @param {import("../index.js").ScanOptions | undefined} options */
 function isReverse(options) {
-  if (typeof options === "boolean") throw new TypeError("the options must be an object such as { reverse: true }");
+  if (options !== undefined && typeof options !== "object") {
+    throw new TypeError("the options must be an object such as { reverse: true }; pass several values as one array");
+  }
   if (options) check(options, { reverse: BOOLEAN });
   return options?.reverse === true;
 }
@@ -148,6 +158,8 @@ function supportedBus(url) {
 function settingsOf(url, options) {
   if (!isString(url) && !(url instanceof URL)) throw new TypeError("the URL of the dataset must be a string or a URL");
   check(options, RULES);
+  options.indexes?.forEach((index) => checkNames(index, ["name", "type", "fields", "kind", "ignoreCase"]));
+  checkNames(options.part ?? {}, ["index", "count", "types"]);
   const { name, types, version, pollInterval, indexes = [], storageOptions = {}, wait = DEFAULT_WAIT_MS } = options;
   // A worker thread has variables of its own, which the addon cannot see.
   const variables = Object.fromEntries(Object.entries(process.env).filter(([name]) => name.startsWith("HOLLOWCAST_")));

@@ -19,8 +19,9 @@ class RecordProjection {
    * @param {number} table
    * @param {Member[]} members
    * @param {Store} store
+   * @param {(record: any) => any} [complete] adds the optional fields that the version lacks
    */
-  constructor(held, table, members, store) {
+  constructor(held, table, members, store, complete) {
     const positions = members.map((member) => member.position);
     this.held = held;
     this.state = held.handle;
@@ -28,7 +29,9 @@ class RecordProjection {
     unreachable.register(this, this.handle);
     this.store = store;
     this.members = members;
-    this.decode = held.schema.recordDecoder(members);
+    const decode = held.schema.recordDecoder(members);
+    /** @type {import("./decoders.js").Decoder} */
+    this.decode = complete === undefined ? decode : (tape) => complete(decode(tape));
   }
 
   /** @param {unknown} key */

@@ -7,26 +7,40 @@ const { Table } = require("./table.js");
 
 /** @typedef {import("../index.js").Shape<unknown, unknown>} Shape */
 
+const PROPERTIES = ["name", "key", "fields", "optional", "references", "complete", "check"];
+
 /**
  * Throws an error that names the first difference.
  * @param {Table} table
  * @param {Shape} shape
  * @param {Table} [previous] the table in an earlier version
  */
-function checkShape(table, { key, fields = {}, optional = {}, complete, check }, previous) {
+function checkShape(table, shape, previous) {
+  const stranger = Object.keys(shape).find((name) => !PROPERTIES.includes(name));
+  if (stranger) throw new TypeError(`a shape has no property ${stranger}; its properties are ${PROPERTIES.join(", ")}`);
+  const { key, fields = {}, optional = {}, references = {}, complete, check } = shape;
   const listed = { ...optional, ...fields };
   for (const [name, expected] of Object.entries(listed)) {
     Table.refuseOtherSpelling(table, name);
     const found = table.describe(name);
     if (found === undefined) {
       const isNeeded =
-        Object.hasOwn(fields, name) || previous?.describe(name) || (complete && hasRival(table, listed, name));
+        Object.hasOwn(fields, name) || (complete && (previous?.describe(name) || hasRival(table, listed, name)));
       if (isNeeded) throw new HollowcastError("INVALID", `${table.name} has no field ${name}`);
     } else if (!(complete ? fits(found, expected) : isSpelled(found, expected))) {
       const shown = found.label === undefined ? found.type : `${found.type} ${found.label}`;
       throw new HollowcastError("INVALID", `${table.name}.${name} is ${shown}, but the program expects ${expected}`);
     } else if (complete && found.isOptional && Object.hasOwn(fields, name)) {
       throw new HollowcastError("INVALID", `${table.name}.${name} is optional, but the program expects a value`);
+    }
+  }
+  for (const [name, target] of Object.entries(references)) {
+    const found = table.describe(name);
+    if (found === undefined && !Object.hasOwn(optional, name)) {
+      throw new HollowcastError("INVALID", `${table.name} has no field ${name}`);
+    } else if (found !== undefined && found.references !== target) {
+      const stored = `${table.name}.${name} is a reference to ${found.references ?? "nothing"}`;
+      throw new HollowcastError("INVALID", `${stored}, but the program expects one to ${target}`);
     }
   }
   if (key !== undefined && JSON.stringify(key) !== JSON.stringify(table.key)) {
@@ -37,6 +51,19 @@ function checkShape(table, { key, fields = {}, optional = {}, complete, check },
     );
   }
   check?.(/** @type {any} */ (table));
+}
+
+/**
+ * Throws if the version has no values for a needed field. A complete shape also lists fields that the program never
+ * reads, so it needs none.
+ * @param {Table} table
+ * @param {Shape} shape
+ */
+function checkPopulated(table, { fields = {}, complete }) {
+  const lost = complete ? undefined : Object.keys(fields).find((name) => Table.lacksValues(table, name));
+  if (lost === undefined) return;
+  const remedy = "restore the field in the producer, or move it from fields to optional";
+  throw new HollowcastError("INVALID", `it does not populate ${table.name}.${lost}; ${remedy}`);
 }
 
 /**
@@ -93,4 +120,4 @@ function nameOf(named) {
   return name;
 }
 
-module.exports = { checkShape, fieldNames, nameOf };
+module.exports = { checkPopulated, checkShape, fieldNames, nameOf };

@@ -13,13 +13,20 @@ class State {
   #tables = new Map();
   /** @type {WeakMap<object, Table>} the shapes that were checked */
   #shapes = new WeakMap();
+  /** @type {WeakMap<Table, Map<string, Index>>} by the table that decides which fields their records have */
+  #indexesOfShapes = new WeakMap();
   /** @type {Map<string, Index>} */
   #indexes = new Map();
+  #required;
 
-  /** @param {import("./held.js").Held} held */
-  constructor(held) {
+  /**
+   * @param {import("./held.js").Held} held
+   * @param {readonly import("./shape.js").Shape[]} required the shapes of the consumer
+   */
+  constructor(held, required) {
     const { version, tags, tables, unfilledFields } = held.description;
     this.#held = held;
+    this.#required = required;
     this.version = version;
     this.tags = Object.freeze(tags);
     this.unfilledFields = Object.freeze(unfilledFields);
@@ -34,11 +41,13 @@ class State {
     let table = typeof type === "string" ? this.#tables.get(type) : this.#shapes.get(type);
     if (table !== undefined) return table;
     if (typeof type === "string") {
-      table = new Table(this.#held, this, this.#position("type", this.#held.description.tables, type));
+      table = this.#newTable(type, this.#required);
       this.#tables.set(type, table);
     } else {
       table = this.table(nameOf(type));
       checkShape(table, type);
+      const lacksField = Object.keys(type.optional ?? {}).some((name) => !table?.describe(name));
+      if (lacksField && !this.#required.includes(type)) table = this.#newTable(type.name, [...this.#required, type]);
       Table.nameFields(table, fieldNames(type));
       this.#shapes.set(type, table);
     }
@@ -51,13 +60,17 @@ class State {
    */
   index(declared, type = typeof declared === "string" ? undefined : declared?.type) {
     const name = nameOf(declared);
-    if (type) this.table(type);
-    let index = this.#indexes.get(name);
+    const table = type ? this.table(type) : undefined;
+    let known = this.#indexes;
+    const isOwnTable = table !== undefined && table !== this.#tables.get(table.name);
+    if (isOwnTable) this.#indexesOfShapes.set(table, (known = this.#indexesOfShapes.get(table) ?? new Map()));
+    let index = known.get(name);
     if (index === undefined) {
       const { indexes } = this.#held.description;
       const position = this.#position("index", indexes, name);
-      index = new Index(this.#held, position, this.table(indexes[position].type));
-      this.#indexes.set(name, index);
+      const own = indexes[position].type;
+      index = new Index(this.#held, position, table?.name === own ? table : this.table(own));
+      known.set(name, index);
     }
     if (type && index.type !== nameOf(type)) {
       throw new HollowcastError("INVALID", `the index ${name} is on ${index.type}, not on ${nameOf(type)}`);
@@ -85,6 +98,23 @@ class State {
     };
     const source = { states, handle: newer?.handle, olderHandle: older?.handle, decode };
     return iterate(addon.changes(previous.#held.handle, this.#held.handle, name), source);
+  }
+
+  /**
+   * @param {string} type
+   * @param {readonly import("./shape.js").Shape[]} shapes tell which fields are optional
+   */
+  #newTable(type, shapes) {
+    const { description, schema } = this.#held;
+    const position = this.#position("type", description.tables, type);
+    const own = shapes.filter((shape) => shape.name === type);
+    const absentIn = (/** @type {typeof shapes} */ some) =>
+      some
+        .flatMap((shape) => Object.keys(shape.optional ?? {}))
+        .filter((name) => schema.path(description.tables[position].struct, name) === undefined);
+    // Generated types declare such a property as one that may be missing, and a member of a union is never null.
+    const absent = { names: absentIn(own), inRecords: absentIn(own.filter((shape) => !shape.complete)) };
+    return new Table(this.#held, this, position, absent);
   }
 
   /**

@@ -1,5 +1,6 @@
 "use strict";
 
+const { completerOf } = require("./absent.js");
 const { addon } = require("./addon.js");
 const { keyForm } = require("./addresses.js");
 const { iterate } = require("./cursor.js");
@@ -7,8 +8,12 @@ const { HollowcastError } = require("./error.js");
 const { storerOf } = require("./logical.js");
 const { FieldProjection, RecordProjection } = require("./projection.js");
 const { Selections } = require("./selections.js");
+const { visit } = require("./visit.js");
 
 /** @typedef {import("./schema.js").Member} Member */
+
+/** Bounds the time that the refusal of a version takes. */
+const MOST_PROBED_RECORDS = 10_000;
 
 class Field {
   #reader;
@@ -39,6 +44,7 @@ class Table {
   #position;
   #struct;
   #records;
+  #absent;
   /** @type {Selections<Table>} */
   #selections;
   /** @type {Map<string, Field>} */
@@ -50,9 +56,11 @@ class Table {
    * @param {import("./held.js").Held} held
    * @param {import("./state.js").State} state
    * @param {number} position
-   * @param {Member[]} [selected] the fields of the records, if they do not have all
+   * @param {{names: string[], inRecords: string[]}} absent the optional fields that the version lacks, and those of
+   *   them that whole records have as null
+   * @param {{members: Member[], absent: string[], from: Table}} [selected] the fields, if the records do not have all
    */
-  constructor(held, state, position, selected) {
+  constructor(held, state, position, absent, selected) {
     const { name, size, struct, key, part } = held.description.tables[position];
     this.#held = held;
     this.#state = state;
@@ -63,8 +71,11 @@ class Table {
     this.key = Object.freeze(key);
     this.part = part ? Object.freeze(part) : undefined;
     const store = storerOf(key.map((field) => keyForm(this.#path(field).at(-1))));
-    this.#records = new RecordProjection(held, position, selected ?? held.schema.members(struct), store);
-    this.#selections = selected ? state.table(name).#selections : new Selections((names) => this.#withFields(names));
+    const members = selected?.members ?? held.schema.members(struct);
+    const complete = completerOf(held.schema, struct, selected?.absent ?? absent.inRecords);
+    this.#absent = absent;
+    this.#records = new RecordProjection(held, position, members, store, complete);
+    this.#selections = selected ? selected.from.#selections : new Selections((names) => this.#withFields(names));
   }
 
   /** @param {unknown[]} names */
@@ -104,7 +115,10 @@ class Table {
   /** @param {string} name */
   field(name) {
     let field = this.#fields.get(name);
-    if (field === undefined) {
+    if (field === undefined && this.#absent.names.includes(name)) {
+      field = new Field({ get: (key) => (this.has(key) ? null : undefined) });
+      this.#fields.set(name, field);
+    } else if (field === undefined) {
       const path = this.#path(name);
       const list = path.slice(0, -1).find((member) => member.type.startsWith("List("));
       if (list)
@@ -134,6 +148,7 @@ class Table {
    * @param {string} name
    */
   follow(record, name) {
+    if (this.#absent.names.includes(name)) return undefined;
     const path = this.#path(name);
     const { references, inner } = path[path.length - 1];
     if (references === null) {
@@ -165,6 +180,35 @@ class Table {
   /** @param {Table} table */
   static projection(table) {
     return table.#records;
+  }
+
+  /**
+   * Tells whether the version does not populate a field, or a struct around it, and no record has a value there. An
+   * upsert without the field makes it unfilled too, but then the other records keep their values.
+   * @param {Table} table
+   * @param {string} name
+   */
+  static lacksValues(table, name) {
+    const { unfilledFields } = table.#state;
+    const path = table.#path(name);
+    const last = path[path.length - 1];
+    // The list has the names of structs, which the addon does not describe. A nested struct has that of its type.
+    let [struct, isListed] = [table.name, false];
+    for (const member of path) {
+      const listed = `${struct}.${member.name}`;
+      isListed ||= unfilledFields.includes(listed);
+      struct = member.type === "group" ? listed : member.type.replace(/^(List\()*|\)*$/g, "");
+    }
+    if (!isListed || table.size === 0) return false;
+    // A number that cannot be null is 0 if nobody has written it.
+    const isValue = (/** @type {unknown} */ value) =>
+      last.isOptional || last.isInUnion || (value !== 0 && value !== false);
+    let probed = 0;
+    for (const record of table.select(path[0].name)) {
+      if ([visit(record, path, isValue)].flat(Infinity).includes(true)) return false;
+      if (++probed === MOST_PROBED_RECORDS) break;
+    }
+    return true;
   }
 
   /**
@@ -221,14 +265,19 @@ class Table {
     if (names.length === 0 || [...names].some((name) => typeof name !== "string")) {
       throw new TypeError("select needs the names of one or more fields, or one array of them");
     }
-    const members = names.map((name) => {
+    const isAbsent = (/** @type {string} */ name) =>
+      !this.describe(name) && this.#absent.names.some((known) => known === name || known.startsWith(`${name}.`));
+    const stored = names.filter((name) => !isAbsent(name));
+    const members = stored.map((name) => {
       const [member, ...nested] = this.#path(name);
       Table.refuseOtherSpelling(this, name);
       if (nested.length === 0) return member;
       throw new HollowcastError("INVALID", `${this.name}.${name} is no top-level field; select ${member.name}`);
     });
     Table.nameFields(this, names);
-    return new Table(this.#held, this.#state, this.#position, [...new Set(members)]);
+    const nested = this.#absent.inRecords.filter((known) => stored.some((name) => known.startsWith(`${name}.`)));
+    const selected = { members: [...new Set(members)], absent: [...names.filter(isAbsent), ...nested], from: this };
+    return new Table(this.#held, this.#state, this.#position, this.#absent, selected);
   }
 
   /** @param {string} name */
@@ -244,23 +293,6 @@ class Table {
 /** @param {Member[]} path */
 function nameInRecords(path) {
   return path.map((member) => member.name).join(".");
-}
-
-/**
- * Maps the values at the end of a path. Lists on the way become arrays, and null becomes undefined.
- * @param {any} value
- * @param {Member[]} path
- * @param {(value: any) => unknown} map
- * @returns {any}
- */
-function visit(value, path, map) {
-  if (value === null || value === undefined) return undefined;
-  if (Array.isArray(value)) return value.map((element) => visit(element, path, map));
-  if (path.length === 0) return map(value);
-  const [{ name, form }, ...rest] = path;
-  const inner = value[name];
-  const isMap = form?.name === "map" && inner && !Array.isArray(inner);
-  return visit(isMap ? Object.entries(inner).map(([key, value]) => ({ key, value })) : inner, rest, map);
 }
 
 module.exports = { Field, Table };

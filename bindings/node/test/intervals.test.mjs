@@ -39,7 +39,7 @@ test("intervals take dates and large integers, and name mistakes", async (t) => 
   const [days, ips, nets] = indexes.map((index) => state.index(index));
   const found = (index, value) => [...index.find(value)].map(({ ip }) => ip);
   assert.deepEqual(found(days, new Date("2026-03-06")), ["ffff::1", "192.0.2.1"]);
-  assert.deepEqual(found(days, new Date("2026-03-06T00:00:01Z")), ["ffff::1"]);
+  assert.throws(() => found(days, new Date("2026-03-06T00:00:01Z")), /midnight in UTC/);
   assert.equal(days.get("2026-03-03"), undefined);
   assert.deepEqual([found(nets, 2n ** 128n - 1n), found(ips, (0xffffn << 112n) + 1n)], [["ffff::1"], ["ffff::1"]]);
 

@@ -91,3 +91,20 @@ test("like allows a first version without records, and yields to columns", async
   const table = (await other.open()).state.table("Item");
   assert.deepEqual([table.describe("price").type, table.describe("title").type], ["Int8", "Text"]);
 });
+
+test("a shape requires its references, and like declares them", async (t) => {
+  const brand = { name: "Brand", key: ["id"], fields: { id: "Text", name: "Text" } };
+  const fields = { id: "Text", brand: "Text", rivals: "List(Text)" };
+  const product = { name: "Product", key: ["id"], fields, references: { brand: "Brand", rivals: "Brand" } };
+  const [liked, plain] = [new Dataset(t).like([brand, product]), new Dataset(t)];
+  const acme = { id: "B-1", name: "Acme" };
+  for (const dataset of [liked, plain]) {
+    await dataset.publish("Brand", "id", [acme]);
+    await dataset.publish("Product", "id", [{ id: "P-1", brand: "B-1", rivals: ["B-1"] }]);
+  }
+  const products = (await liked.open({ require: [brand, product] })).state.table(product);
+  assert.deepEqual([products.follow(products.get("P-1"), "brand"), products.follow(products.get("P-1"), "rivals")], [acme, [acme]]);
+  await assert.rejects(plain.open({ require: [product] }), /Product.brand is a reference to nothing, .* one to Brand/);
+  const alone = await new Dataset(t).like([product]).publish("Product", "id", [{ id: "P-1", brand: "B-1" }]);
+  assert.equal((await alone.open()).state.table("Product").size, 1);
+});

@@ -49,6 +49,46 @@ test("select names its fields", async (t) => {
   assert.deepEqual(consumer.status().unfilledFields, ["Item.title"]);
 });
 
+test("require refuses a version that does not populate a needed field", async (t) => {
+  const { dataset, publish } = await grown(t);
+  const open = async (shape) => (await dataset.open({ require: [{ name: "Item", ...shape }] })).on("failure", () => {});
+  const needing = { quota: await open({ fields: { quota: "Int64" } }), "size.cm": await open({ fields: { "size.cm": "Int64" } }) };
+  const following = [await open({ optional: { quota: "Int64" } }), await open({ fields: { title: "Text" }, complete: true })];
+
+  await dataset.command("publish", "--upsert", `Item=${dataset.file("new.jsonl", '{"id":2}')}`, "--allow-missing");
+  for (const consumer of Object.values(needing)) assert.equal((await consumer.refresh()).table("Item").get(2).quota, null);
+  assert.ok(needing.quota.state.unfilledFields.includes("Item.quota"));
+
+  await publish({ id: 1, size: { other: 1 } }, "--allow-missing", "--allow-shrink");
+  for (const [name, consumer] of Object.entries(needing)) {
+    await assert.rejects(consumer.refresh(), new RegExp(`does not populate Item.${name}; .* optional`));
+    assert.equal(consumer.state.version, 3);
+  }
+  for (const consumer of following) assert.equal((await consumer.refresh()).version, 4);
+});
+
+test("an optional field that the version lacks reads as null", async (t) => {
+  const { dataset } = await grown(t);
+  const optional = { later: "Int64", "size.mm": "Int64", "box.side": "Int64" };
+  const indexes = [{ name: "rank", type: "Item", fields: ["rank"] }];
+  const shape = { name: "Item", optional };
+  const required = (await dataset.open({ require: [shape], indexes })).state;
+  const plain = (await dataset.open({ indexes })).state;
+  for (const [items, index] of [
+    [required.table("Item"), required.index("rank")],
+    [plain.table(shape), plain.index("rank", shape)],
+  ]) {
+    const whole = { id: 1, quota: 500, rank: 2, size: { cm: 3, mm: null }, title: "Tea", later: null, box: null };
+    assert.deepEqual([items.get(1), index.get(2), ...items], [whole, whole, whole]);
+    assert.deepEqual(items.select("size", "later").get(1), { size: whole.size, later: null });
+    assert.deepEqual([items.select("later").get(1), items.select("later").get(9)], [{ later: null }, undefined]);
+    assert.deepEqual(index.select("id").get(2), { id: 1 });
+    assert.deepEqual([items.field("later").get(1), items.field("later").get(9)], [null, undefined]);
+    assert.throws(() => items.select("latter"), /has no field latter/);
+  }
+  assert.throws(() => plain.table("Item").select("later"), /has no field later/);
+});
+
 test("another key is refused", async (t) => {
   const { dataset, publish } = await grown(t);
   const consumer = (await dataset.open()).on("failure", () => {});
