@@ -58,6 +58,11 @@ func randomStruct(objects []any) reflect.Type {
 			byName[name] = append(byName[name], value)
 		}
 	}
+	for name, values := range byName {
+		if len(values) < len(objects) {
+			byName[name] = append(values, nil)
+		}
+	}
 	names := slices.Sorted(maps.Keys(byName))
 	var fields []reflect.StructField
 	for _, at := range random.Perm(len(names))[:random.IntN(len(names)+1)] {
@@ -71,7 +76,9 @@ func randomStruct(objects []any) reflect.Type {
 
 // randomType returns a type that can hold each of these results of Value.Any.
 func randomType(values []any) reflect.Type {
-	values = slices.DeleteFunc(values, func(value any) bool { return value == nil })
+	isNull := func(value any) bool { return value == nil }
+	hasNull := slices.ContainsFunc(values, isNull)
+	values = slices.DeleteFunc(values, isNull)
 	// A float that JSON lacks looks like a text.
 	isUnclear := func(value any) bool {
 		isSpecialFloat := value == "NaN" || value == "Infinity" || value == "-Infinity"
@@ -79,6 +86,10 @@ func randomType(values []any) reflect.Type {
 	}
 	if len(values) == 0 || slices.ContainsFunc(values, isUnclear) {
 		return rawJSON
+	}
+	// Of the types below, only strings and slices can hold a null.
+	if kind := reflect.TypeOf(values[0]).Kind(); hasNull && kind != reflect.String && kind != reflect.Slice {
+		return reflect.PointerTo(randomType(values))
 	}
 	switch random.IntN(12) {
 	case 0:
