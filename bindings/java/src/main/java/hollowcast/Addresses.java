@@ -35,7 +35,44 @@ final class Addresses {
 
     /** Returns the stored spelling, which is that of RFC 5952. */
     static String spell(InetAddress address) {
-        byte[] key = key(address.getAddress(), 0);
+        return spell(address.getAddress());
+    }
+
+    /** Returns the stored spelling of an address or a network in any notation, or null if the text is none. */
+    static String respelled(String text, boolean isNetwork) {
+        if (!isNetwork) {
+            byte[] address = address(text);
+            return address == null ? null : spell(address);
+        }
+        Network network = network(text);
+        String first = network == null ? null : spell(network.first);
+        return first == null ? null : first + "/" + (network.length - (first.contains(":") ? 0 : 96));
+    }
+
+    /**
+     * Tells without parsing that a text is an address in its stored spelling, or no address at all. It recognises IPv4,
+     * and IPv6 without a group that begins with 0.
+     */
+    static boolean needsNoRespelling(String text) {
+        int dots = 0;
+        int colons = 0;
+        char previous = ':';
+        for (int at = 0; at < text.length(); at++) {
+            char letter = text.charAt(at);
+            dots += letter == '.' ? 1 : 0;
+            colons += letter == ':' ? 1 : 0;
+            boolean isDigit = (char) (letter - '0') < 10 | (char) (letter - 'a') < 6;
+            if (!(isDigit | letter == '.' | letter == ':') | previous == ':' & letter == '0') {
+                return false;
+            }
+            previous = letter;
+        }
+        // A double colon must stand for at least two groups.
+        return dots > 0 ? colons == 0 : colons > 0 && !text.startsWith("::") && (colons < 7 || !text.contains("::"));
+    }
+
+    private static String spell(byte[] address) {
+        byte[] key = key(address, 0);
         var text = new StringJoiner(key.length == 5 ? "." : ":");
         for (int at = 1; at < key.length; at += key.length == 5 ? 1 : 2) {
             text.add(key.length == 5 ? Integer.toString(key[at] & 0xFF)

@@ -31,8 +31,11 @@ final class ClassReader {
         return new ClassReader(converters, likeHollow, fieldWatch, Set.copyOf(names));
     }
 
+    /** Tells whether the version does not populate a field, or a struct around it. */
     boolean isUnfilled(Slot slot) {
-        return unfilled.contains(slot.toString());
+        Slot outer = slot.outer();
+        return outer == null ? unfilled.contains(slot.toString()) : isUnfilled(outer)
+                || unfilled.contains(outer.type().layout().name + slot.name().substring(outer.name().length()));
     }
 
     /** Returns a source of functions that read structs. The results of one function share what they refer to. */

@@ -80,6 +80,17 @@ final class Collector {
         repeats.set(0);
     }
 
+    /** Does some work unless another thread has the turn to collect. No collection is forced meanwhile. */
+    void unlessCollecting(Runnable work) {
+        if (turn.tryLock()) {
+            try {
+                work.run();
+            } finally {
+                turn.unlock();
+            }
+        }
+    }
+
     /** Tells why a collection has not freed all old versions. */
     String obstacle() {
         return isIgnored ? IGNORED : "the program still refers to their states or records";

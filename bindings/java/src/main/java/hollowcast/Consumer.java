@@ -37,6 +37,23 @@ public final class Consumer implements AutoCloseable {
         void check(State old, State next) throws Exception;
     }
 
+    /**
+     * A test that returns its verdict. As a subtype, it is what the compiler chooses for a lambda that is an
+     * expression, so that no {@code false} is dropped.
+     */
+    @FunctionalInterface
+    public interface Condition extends Check {
+        /** Returns false or throws to refuse {@code next}. Any other result accepts it. */
+        Object test(State old, State next) throws Exception;
+
+        @Override
+        default void check(State old, State next) throws Exception {
+            if (Boolean.FALSE.equals(test(old, next))) {
+                throw new IllegalArgumentException("the test given to accept returned false");
+            }
+        }
+    }
+
     Consumer(Follower.Options options, Duration timeout) {
         follower = new Follower(options);
         follower.thread.start();

@@ -184,39 +184,51 @@ public final class ConsumerBuilder {
     /**
      * Adds a test that each version must pass before {@link Consumer#state} returns it. An exception refuses the
      * version: the old state stays in use, the fleet learns the message, and a rollout is aborted.
+     *
+     * @param <C> keeps Kotlin from choosing this method for a lambda, whose result it would then drop
      */
-    public ConsumerBuilder accept(Consumer.Check check) {
+    public <C extends Consumer.Check> ConsumerBuilder accept(C check) {
         checks.add(Objects.requireNonNull(check));
         return this;
     }
 
     /**
-     * Refuses versions that lack a type or one of these fields, or in which a field has another type. A field
-     * that the producer no longer writes is not refused, but logged, and shown in {@link Status#unfilledFields}.
+     * Like {@link #accept(Consumer.Check)}, for a test with a result: {@code false} refuses the version too. Put the
+     * call of a void method in braces, as in {@code (old, next) -> { verify(next); }}.
+     */
+    public ConsumerBuilder accept(Consumer.Condition condition) {
+        return accept((Consumer.Check) condition);
+    }
+
+    /**
+     * Refuses versions that lack a type or one of these fields, in which a field has another type, or that
+     * {@linkplain State#unfilledFields no longer populate} one.
      *
      * @param fields dotted names with types as {@code hollowcast publish} prints them or its {@code --column} takes
      *     them: {@code Int64}, {@code List(Text)}, {@code timestamp}, {@code decimal(9,2)}. A field with a logical type
-     *     also has its stored type. A {@code ?} does not count.
+     *     also has its stored type. A {@code ?} at the end allows a version that does not populate the field.
      */
     public ConsumerBuilder require(String type, Map<String, String> fields) {
         var sorted = new TreeMap<>(fields);
         return accept((old, next) -> {
-            Layout layout = next.table(type).layout;
+            Table table = next.table(type);
             sorted.forEach((name, expected) -> {
-                Slot slot = layout.get(name);
-                layout.reader.fieldWatch.noteRead(slot);
+                Slot slot = table.layout.get(name);
+                table.layout.reader.fieldWatch.noteRead(slot);
                 if (!slot.hasType(expected)) {
                     String found = (slot.type().name() + " " + slot.label()).strip();
                     throw new IllegalArgumentException(
                             type + "." + name + " is " + found + ", but the program expects " + expected);
+                } else if (!expected.strip().endsWith("?")) {
+                    UnfilledCheck.checkField(table, slot);
                 }
             });
         });
     }
 
     /**
-     * Refuses versions that {@link State#table(Class)} cannot read into a class: the schema does not fit, or a
-     * primitive field is {@linkplain State#unfilledFields no longer populated}, so that every lookup would throw.
+     * Refuses versions that {@link State#table(Class)} cannot read into a class: the schema does not fit, or a field
+     * that cannot be null, such as a primitive, is {@linkplain State#unfilledFields no longer populated}.
      *
      * <p>A consumer that refuses a rollback keeps the bad version. To follow a rollback to a version from before a
      * field was added, declare that field with a boxed type, or give it an initial value other than 0 or false.

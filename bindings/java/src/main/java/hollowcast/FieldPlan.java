@@ -3,19 +3,15 @@ package hollowcast;
 /**
  * Reads one field of a class, and names it in errors.
  *
- * @param primitive the type of the field if that cannot be null; otherwise null
+ * @param nullable how to declare the field so that it can be null; null if it can be already
  * @param position the index among the values from which the object is built
  * @param value null unless the field has a slot of its own
- * @param nullWarning is run when the value is null; null if the field may be
  */
-record FieldPlan(String name, Class<?> primitive, int position, ValuePlan value, Runnable nullWarning) {
+record FieldPlan(String name, String nullable, int position, ValuePlan value) {
     /** Puts a value that was read in its place. */
     void store(Object[] values, Object read) {
-        if (read == null && primitive != null) {
-            throw new IllegalArgumentException(
-                    "the value is null; declare the field as " + Scalars.boxed(primitive).getSimpleName());
-        } else if (read == null && nullWarning != null) {
-            nullWarning.run();
+        if (read == null && nullable != null) {
+            throw new IllegalArgumentException("the value is null; declare the field as " + nullable);
         }
         values[position] = read;
     }

@@ -12,8 +12,8 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * Tells the agent which fields the program names, and logs those of them that a version does not fill.
- * Threads share it.
+ * Tells the agent which fields the program names, and keeps those of them that a version does not fill. It logs the
+ * ones that cannot be null, because they read as their default. Threads share it.
  *
  * <p>The agent decides which these are. The watch compares names itself only when a name is new, so that the warning
  * comes before the value.
@@ -22,10 +22,10 @@ final class FieldWatch {
     /** Has the line {@code reads} for each name such as {@code Item.price}. */
     private final Map<String, String> named = new HashMap<>();
     private final SortedSet<String> unfilled = new TreeSet<>();
-    /** Missing fields that have had a warning of their own, and are not among the unfilled ones yet. */
-    private final Set<String> explained = new HashSet<>();
     /** All fields that the version does not fill. */
     private Set<String> listed = Set.of();
+    /** Those of them that read as a default instead of null. */
+    private Set<String> defaulted = Set.of();
     /** Gets the lines. It is null until the first view. */
     private Connection agent;
     /** The version of the state, to which the sets belong. */
@@ -57,15 +57,6 @@ final class FieldWatch {
         });
     }
 
-    /** Lets the caller log its own warning of a missing field. Returns false if there has been one. */
-    synchronized boolean mayExplain(String name) {
-        if (unfilled.stream().anyMatch(known -> Layout.isSimilar(known, name))) {
-            return false;
-        }
-        explained.add(name);
-        return true;
-    }
-
     /** Sends all names to an agent, unless it has them. */
     synchronized void connect(Connection next) {
         if (agent != next) {
@@ -79,6 +70,7 @@ final class FieldWatch {
         change(() -> {
             version = state.version();
             listed = new HashSet<>(state.unfilledFields());
+            defaulted = listed.isEmpty() ? Set.of() : state.schema.unfilledWithDefaults();
             if (!isSame) {
                 unfilled.retainAll(new HashSet<>(state.readsUnfilled));
             }
@@ -101,14 +93,12 @@ final class FieldWatch {
         var causes = new ArrayList<String>();
         synchronized (this) {
             for (String name : find.get()) {
-                if (!unfilled.add(name) || explained.removeIf(known -> Layout.isSimilar(known, name))) {
-                    continue;
+                if (unfilled.add(name) && defaulted.contains(name)) {
+                    causes.add("the producer of version " + version + " no longer writes " + name);
                 }
-                causes.add(listed.contains(name) ? "the producer of version " + version + " no longer writes " + name
-                        : "version " + version + " lacks " + name);
             }
         }
-        causes.forEach(cause -> Warnings.log(cause + ", so this program reads it as null, 0 or another default;"
+        causes.forEach(cause -> Warnings.log(cause + ", so this program reads it as 0 or another default;"
                 + " stop reading the field, or restore it in the producer"));
     }
 }

@@ -49,7 +49,11 @@ interface Filter {
             BigDecimal number = RangeFilter.decimal(slot, value);
             return decimals(slot, stored -> stored.compareTo(number) == 0, infinity -> false);
         } else if (type.kind() == Kind.TEXT) {
-            return new TextFilter(slot, Keys.bytes(slot, type, value));
+            Object spelled = value instanceof String text ? Spellings.stored(type, slot.label(), text) : value;
+            if (spelled == null) {
+                throw new IllegalArgumentException(slot + " is " + slot.label() + ", but " + value + " is none");
+            }
+            return new TextFilter(slot, Keys.bytes(slot, type, spelled));
         } else if (type.width() == 0) {
             throw new IllegalArgumentException(slot + " is " + type + ", but where needs a number, a string, an enum or"
                     + " a Bool; name a field within it, or scan the table");

@@ -280,7 +280,10 @@ final class Follower {
         fieldWatch.show(next, isSame);
         state = next;
         mappings.show(next);
-        oldFiles.replace(old, next);
+        oldFiles.replace(old, next, mappings);
+        if (old != null) {
+            old.retire();
+        }
         agent.send("ok\n");
         if (!isSame) {
             options.changeListeners.forEach(listener -> tell(() -> listener.accept(old, state)));

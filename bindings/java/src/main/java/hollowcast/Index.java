@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 /**
  * Finds the records of one version by other fields than their key.
  *
- * <p>The values of a search have the classes that {@link Struct} lists, or are null. An address or network may also be
- * a text in any spelling, but no host name. Values that do not fit the fields throw {@link IllegalArgumentException}. A
+ * <p>The values of a search have the classes that {@link Struct} lists, or are null. A logical type may also be a text
+ * in any notation, but no host name. Values that do not fit the fields throw {@link IllegalArgumentException}. A
  * record has a key for each element of an indexed list, and is found once for each that matches.
  */
 public final class Index {
@@ -105,13 +105,8 @@ public final class Index {
      */
     public Records range(Object from, Object to) {
         checkSorted();
-        Object[] fromValues = from == null ? new Object[0] : Keys.spread(from);
-        Object[] toValues = to == null ? new Object[0] : Keys.spread(to);
-        Bound lower = bound(fromValues, false);
-        Bound upper = bound(toValues, false);
-        if (fromValues.length + toValues.length > 0) {
-            IndexWarnings.logOnce(columns.get(Math.max(fromValues.length, toValues.length) - 1));
-        }
+        Bound lower = bound(from == null ? new Object[0] : Keys.spread(from), false);
+        Bound upper = bound(to == null ? new Object[0] : Keys.spread(to), false);
         Bound first = lower.bytes.length == 0 ? new Bound(AFTER_NULL, false) : lower;
         return () -> between(first, upper, upper.bytes.length == 0);
     }

@@ -1,6 +1,6 @@
 package hollowcast;
 
-/** Logs the warnings of the agent about indexes. Each view repeats them. */
+/** Logs the warnings of the agent about interval indexes. Each view repeats them. */
 final class IndexWarnings {
     private static final Warnings LOGGED = new Warnings(Warnings::log);
 

@@ -1,5 +1,6 @@
 package hollowcast;
 
+import static hollowcast.Spellings.isBeginning;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import hollowcast.ValueType.Kind;
@@ -11,6 +12,8 @@ import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
 
 /** Turns the values of the user into the bytes of keys. {@code field} names the field in errors. */
 final class Keys {
@@ -55,6 +58,38 @@ final class Keys {
             key[4 + at] = (byte) letter;
         }
         return all < 0x80 ? key : withLength(utf8(text));
+    }
+
+    /** Returns the bytes of a primary key with its texts in their stored spelling, or null if they have it already. */
+    static byte[] respelled(Slot[] fields, byte[] given) {
+        byte[] key = given;
+        int at = 0;
+        for (Slot field : fields) {
+            if (!field.type().isPointer()) {
+                at += (field.type().width() + 7) / 8;
+                continue;
+            }
+            int end = at + 4 + (int) Xxh3.u32(key, at);
+            String stored = Spellings.vary(field.type(), field.label())
+                    ? respelled(field, new String(key, at + 4, end - at - 4, UTF_8)) : null;
+            if (stored != null) {
+                byte[] text = primary(stored);
+                key = ByteBuffer.allocate(at + text.length + key.length - end).put(key, 0, at).put(text)
+                        .put(key, end, key.length - end).array();
+                end = at + text.length;
+            }
+            at = end;
+        }
+        return key == given ? null : key;
+    }
+
+    /** Returns null for a text that has its stored spelling, and for one that is malformed and so has none. */
+    private static String respelled(Slot field, String text) {
+        if (field.type().natural() == InetAddress.class && Addresses.needsNoRespelling(text)) {
+            return null;
+        }
+        String stored = Spellings.stored(field.type(), field.label(), text);
+        return text.equals(stored) ? null : stored;
     }
 
     /** Returns the bytes of the primary key of a record. */
@@ -142,8 +177,9 @@ final class Keys {
         } else if (isLongDecimal(type)) {
             appendText(key, utf8(sortableDecimal(field, type, value)), isLast, false);
         } else if (type.isPointer()) {
-            Object searched = column.folding() == null ? searched(type, value) : folded(value, column.folding());
-            byte[] text = bytes(field, type, searched == null ? value : searched);
+            Object searched = column.folding() == null ? searched(column, value, isOpen)
+                    : folded(value, column.folding());
+            byte[] text = bytes(field, type, searched);
             boolean hasDate = type.logical() != null && type.logical().hasDate();
             appendText(key, hasDate ? utf8(sortable(field, new String(text, UTF_8))) : text, isLast, isOpen);
         } else if (type.kind() == Kind.FLOAT) {
@@ -167,7 +203,8 @@ final class Keys {
         byte[] probe;
         if (column.label().equals("ip")) {
             probe = address(column, value, Addresses.probe(value));
-        } else if (searched(column.type(), value) == null) {
+        } else if (value instanceof String text && Spellings.isTime(column.type())
+                && Spellings.stored(column.type(), column.label(), text) == null) {
             throw misfit(column.name(), column.type(), value);
         } else if (column.type().kind() == Kind.FLOAT && value instanceof Number n && Double.isNaN(n.doubleValue())) {
             return new byte[0];
@@ -181,8 +218,18 @@ final class Keys {
         return probe;
     }
 
-    private static Object searched(ValueType type, Object value) {
-        return value instanceof String text && type.logical() != null ? type.logical().searched(text) : value;
+    /** Respells a text for an index. A date or time that would sort wrongly is refused, but it may be a beginning. */
+    private static Object searched(Index.Column column, Object value, boolean isOpen) {
+        ValueType type = column.type();
+        if (!(value instanceof String text) || isOpen && (column.label().equals("json") || isBeginning(type, text))) {
+            return value;
+        }
+        String stored = Spellings.stored(type, column.label(), text);
+        if (stored == null && Spellings.isTime(type) && !isBeginning(type, text)) {
+            throw misfit(column.name(), type, value);
+        }
+        // What remains is the beginning of a time or of a UUID.
+        return stored != null ? stored : type.natural() == UUID.class ? text.toLowerCase(Locale.ROOT) : text;
     }
 
     private static byte[] address(Index.Column column, Object value, byte[] key) {

@@ -5,29 +5,26 @@ import hollowcast.KotlinMetadata.Declaration;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Warns of the fields of Kotlin classes that do not get the values which their source code suggests. */
+/** Finds the fields of Kotlin classes that would not get the values which their source code suggests. */
 record KotlinFields(Warnings warnings, Converters converters) {
     private static final String DURATION = "kotlin.time.Duration";
     private static final Set<String> UNSIGNED_LONGS = Set.of("kotlin.ULong", "kotlin.ULongArray");
     private static final Pattern UNSIGNED = Pattern.compile("kotlin\\.U(Byte|Short|Int|Long)(Array)?");
-    private static final String NULL_ADVICE =
-            ", and is read as null in spite of its Kotlin type and any default; declare it as nullable";
 
-    /** Warns if a field holds durations or unsigned numbers. {@code stored} is null for a producer. */
+    /** Refuses a field that holds durations or unsigned numbers. {@code stored} is null for a producer. */
     void checkType(Property property, String place, ValueType stored) {
         String inlined = inlinedClass(property.field());
         String found = inlined != null ? inlined : boxedClass(property.type());
         if (DURATION.equals(found)) {
-            warnings.once(place + " holds a " + found + ", which is read and published as its internal bits, so it"
-                    + " differs from a stored duration or count; declare it as java.time.Duration");
+            throw new IllegalArgumentException(place + " holds a " + found + ", which would be read and published as"
+                    + " its internal bits; declare it as java.time.Duration");
         } else if (found != null && !(UNSIGNED_LONGS.contains(found) && isUInt64(stored))) {
-            warnings.once(place + " holds a " + found + ", which is read and published as a signed number, so large"
-                    + " and negative values are wrong or throw; declare it as a wider signed type");
+            throw new IllegalArgumentException(place + " holds a " + found + ", which would be read and published as"
+                    + " a signed number; declare it as a wider signed type");
         }
     }
 
@@ -52,28 +49,23 @@ record KotlinFields(Warnings warnings, Converters converters) {
     void checkSkippedConstructor(Class<?> type, Set<Field> read) {
         Annotations.lineage(type).filter(owner -> Annotations.kotlin(owner) != null && skipsConstructor(type))
                 .flatMap(owner -> Stream.of(owner.getDeclaredFields()))
-                .filter(field -> !read.contains(field) && hasInitialValue(field))
+                .filter(field -> !read.contains(field) || field.getName().endsWith("$delegate"))
+                .filter(KotlinFields::hasInitialValue)
                 .forEach(field -> warnings.once(type.getName() + "." + field.getName() + " is null or 0 instead of its"
                         + " default, because no constructor runs; add a constructor without parameters,"
                         + " or compute the value in a getter"));
     }
 
-    /** Warns of a field that the dataset lacks, unless its type allows null. */
-    void checkMissing(Property property, String place) {
-        if (forbidsNull(property) && property.type().raw() != Optional.class) {
-            warnings.once(place + " is missing in the dataset" + NULL_ADVICE);
-        }
-    }
-
-    /** Returns what warns if null is read into a field; or null if Kotlin does not forbid that. */
-    Runnable nullWarning(Property property, String place) {
-        String message = place + " is null in a record" + NULL_ADVICE;
-        return forbidsNull(property) ? () -> warnings.once(message) : null;
-    }
-
-    private static boolean forbidsNull(Property property) {
+    /** Tells whether the type of a property excludes null. Kotlin itself guards one that is lateinit. */
+    static boolean forbidsNull(Property property) {
         Declaration declared = declarationOf(property.field());
-        return declared != null && !declared.isNullable();
+        return declared != null && !declared.isNullable() && !declared.isLateinit();
+    }
+
+    /** Tells whether a class is a value class, for which the compiler adds a method that makes the box. */
+    static boolean isValueClass(Class<?> type) {
+        return Annotations.kotlin(type) != null
+                && Stream.of(type.getDeclaredMethods()).anyMatch(method -> method.getName().equals("box-impl"));
     }
 
     private static boolean skipsConstructor(Class<?> type) {

@@ -4,7 +4,6 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.net.InetAddress;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -26,9 +25,9 @@ import java.util.UUID;
 record Logical(String label, Class<?> javaClass, ChronoUnit unit, int scale) {
     /** No stored decimal has more digits before or after its point. */
     static final int MOST_DIGITS = 1000;
-    private static final String LATEST = "infinity";
-    private static final String EARLIEST = "-infinity";
-    private static final String END_OF_DAY = "24:00:00";
+    static final String LATEST = "infinity";
+    static final String EARLIEST = "-infinity";
+    static final String END_OF_DAY = "24:00:00";
 
     /** Returns null for a label whose values stay as they are stored. */
     static Logical of(String label) {
@@ -56,25 +55,6 @@ record Logical(String label, Class<?> javaClass, ChronoUnit unit, int scale) {
 
     boolean hasDate() {
         return javaClass == Instant.class || javaClass == LocalDateTime.class || javaClass == LocalDate.class;
-    }
-
-    /** Returns a text as an index must get it, or null for a date or time in a spelling that would sort wrongly. */
-    Object searched(String text) {
-        String form = javaClass == LocalDate.class ? "0000-00-00" : javaClass == LocalTime.class ? "00:00:00.000000000"
-                : hasDate() ? "0000-00-00T00:00:00.000000000" : "";
-        int length = text.length() - (form.contains("T") && text.endsWith("Z") ? 1 : 0);
-        int places = length - form.length() + (form.contains(".") ? 9 : -1);
-        boolean fits = places == -1 || places > 0 && places % 3 == 0 && !text.startsWith("000", length - 3);
-        for (int at = 0; fits && at < length; at++) {
-            char letter = text.charAt(at);
-            fits = at < form.length() && form.charAt(at) == (letter >= '0' && letter <= '9' ? '0' : letter);
-        }
-        try {
-            return fits || form.isEmpty() || text.equals(LATEST) || text.equals(EARLIEST) ? text
-                    : javaClass == Instant.class ? OffsetDateTime.parse(text) : null;
-        } catch (DateTimeException other) {
-            return null;
-        }
     }
 
     /** Reads a stored text, or the digits of a stored number. A decimal that is not finite becomes a Double. */
@@ -152,7 +132,7 @@ record Logical(String label, Class<?> javaClass, ChronoUnit unit, int scale) {
         return javaClass == LocalDate.class ? moment.toLocalDate() : moment;
     }
 
-    private static String withSeconds(LocalTime time) {
+    static String withSeconds(LocalTime time) {
         return time.getSecond() == 0 && time.getNano() == 0 ? time + ":00" : time.toString();
     }
 }

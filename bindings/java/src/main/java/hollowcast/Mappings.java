@@ -73,6 +73,11 @@ final class Mappings {
         collector.noteRetirement();
     }
 
+    /** Returns the reference that was made when a file was mapped. */
+    synchronized WeakReference<ByteBuffer> referenceTo(ByteBuffer file) {
+        return mapped.values().stream().filter(mapping -> mapping.refersTo(file)).findAny().orElseThrow();
+    }
+
     synchronized void show(State state) {
         currentBytes = state.files.values().stream().mapToLong(ByteBuffer::capacity).sum();
         currentFiles = state.files.size();

@@ -60,7 +60,7 @@ final class ObjectPlan {
     /** Returns the reading of a class that is stored as the value of its only field. */
     static Reading wrapper(Class<?> type, Property property, Reading only) {
         var plan = new ObjectPlan(type);
-        FieldPlan field = plan.addField(property, Stage.VALUES, null, null);
+        FieldPlan field = plan.addField(property, Stage.VALUES, null);
         return new Reading(only.asked(), (stored, graph) -> {
             Object[] values = new Object[plan.valueCount()];
             try {
@@ -81,29 +81,36 @@ final class ObjectPlan {
         return Array.get(Array.newInstance(type, 1), 0);
     }
 
+    /** Tells how to declare a field so that it can be null. It returns null for a field that can be already. */
+    static String nullable(Property property) {
+        Class<?> declared = property.type().raw();
+        return declared.isPrimitive() && Annotations.kotlin(property.field().getDeclaringClass()) == null
+                ? Scalars.boxed(declared).getSimpleName()
+                : declared.isPrimitive() || KotlinFields.forbidsNull(property) ? "nullable" : null;
+    }
+
     /** Adds a field that is read from a slot of the struct itself. */
-    void bind(Property property, Slot slot, Reading reading, Runnable nullWarning) {
+    void bind(Property property, ValuePlan value) {
+        Slot slot = value.slot();
+        Reading reading = value.reading();
         boolean isReference = !slot.references().isEmpty() && slot.type().kind() != ValueType.Kind.LIST;
         Stage stage = reading.references() == null ? Stage.VALUES : isReference ? Stage.REFERENCES : Stage.COLLECTIONS;
-        FieldPlan field = addField(property, stage, ValuePlan.of(slot, slot.type(), reading), nullWarning);
-        bindings.add(new Binding(field, reading.inField(slot), stage));
+        bindings.add(new Binding(addField(property, stage, value), reading.inField(slot), stage));
     }
 
     /** Adds a field that the struct lacks. */
     void bindMissing(Property property, Object value) {
-        int position = addField(property, Stage.VALUES, null, null).position();
+        int position = addField(property, Stage.VALUES, null).position();
         presets.add(new Preset(position, value));
     }
 
-    private FieldPlan addField(Property property, Stage stage, ValuePlan value, Runnable nullWarning) {
+    private FieldPlan addField(Property property, Stage stage, ValuePlan value) {
         int position = constructor == null ? setters.size() : components.indexOf(property.name());
         if (constructor == null) {
             setters.add(new Setter(property.field(), stage));
         }
         presets.removeIf(preset -> preset.position == position);
-        Class<?> declared = property.type().raw();
-        return new FieldPlan(type.getName() + "." + property.name(), declared.isPrimitive() ? declared : null, position,
-                value, nullWarning);
+        return new FieldPlan(type.getName() + "." + property.name(), nullable(property), position, value);
     }
 
     private int valueCount() {

@@ -17,14 +17,15 @@ final class OldFiles {
     /** The size up to which a file is left to the garbage collector. Each version replaces some of them. */
     private static final int SMALL_FILE = 32 << 10;
 
+    /** The references are as old as their files. A younger one would keep its file through a concurrent collection. */
     private final List<WeakReference<ByteBuffer>> files = new ArrayList<>();
 
     /** Adds the files that a state with packed rows no longer has, and unloads all. A rollback can need one again. */
-    void replace(State old, State next) {
+    void replace(State old, State next, Mappings mappings) {
         if (old != null && next.packedShards().findAny().isPresent()) {
             old.files.forEach((name, file) -> {
                 if (file.capacity() > SMALL_FILE && next.files.get(name) != file) {
-                    files.add(new WeakReference<>(file));
+                    files.add(mappings.referenceTo(file));
                 }
             });
         }
@@ -32,9 +33,14 @@ final class OldFiles {
         unload();
     }
 
-    /** Leaves the files mapped, so their records stay valid. */
+    /**
+     * Leaves the files mapped, so their records stay valid. It does nothing during a forced collection, which would
+     * take each file that is touched for alive.
+     */
     void unload() {
-        files.removeIf(known -> !unload(known.get()));
+        if (!files.isEmpty()) {
+            Collector.OF_PROCESS.unlessCollecting(() -> files.removeIf(known -> !unload(known.get())));
+        }
     }
 
     /** Returns false if the file is unmapped, or if this JVM leaves that to the garbage collector. */

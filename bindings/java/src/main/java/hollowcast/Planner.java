@@ -25,20 +25,28 @@ final class Planner {
 
     /** The plans of the records that references lead to. */
     final Map<ObjectPlan, Table> referenced = new LinkedHashMap<>();
-    /** Explains each primitive field that would get null, because the version does not populate it. */
-    final Set<String> unfilledPrimitives = new LinkedHashSet<>();
+    /** Explains each field that cannot be null, and that the version does not populate. */
+    final Set<String> unfilledNeeds = new LinkedHashSet<>();
     private final ClassReader reader;
     /** Is null if references are not followed. */
     private final State state;
     private final Map<List<Object>, ObjectPlan> plans = new HashMap<>();
     private final KotlinFields kotlin;
     private boolean likeHollow;
+    private boolean takesDefaults = true;
 
     Planner(ClassReader reader, State state) {
         this.reader = reader;
         this.state = state;
         kotlin = new KotlinFields(reader.warnings, reader.converters);
         likeHollow = reader.likeHollow;
+    }
+
+    /** Returns a planner whose plans fail where a needed field that is unfilled has only its schema's default. */
+    static Planner withoutDefaults(ClassReader reader, State state) {
+        var planner = new Planner(reader, state);
+        planner.takesDefaults = false;
+        return planner;
     }
 
     ObjectPlan object(JavaType type, Layout layout, String place) {
@@ -72,42 +80,37 @@ final class Planner {
 
     private void bind(ObjectPlan plan, Property property, Slot slot, String field) {
         Reading reading = property(property, slot, slot.type(), field);
+        ValuePlan value = ValuePlan.of(slot, slot.type(), reading);
         if (reader.isUnfilled(slot) && plan.hasInitialValue(property)) {
-            reading = reading.then(Reading.UNCHANGED, ObjectPlan.INITIAL_VALUE);
-        } else if (reader.isUnfilled(slot) && slot.canBeNull() && property.type().raw().isPrimitive()
-                && reading.absent() == null) {
-            unfilledPrimitives.add(field + " cannot be null, but the version does not populate " + slot + ", so "
+            value = ValuePlan.withoutDefault(slot, reading.then(Reading.UNCHANGED, ObjectPlan.INITIAL_VALUE));
+        } else if (reader.isUnfilled(slot) && ObjectPlan.nullable(property) != null && reading.absent() == null) {
+            unfilledNeeds.add(field + " cannot be null, but the version does not populate " + slot + ", so "
                     + remedy(plan, property));
+            value = takesDefaults ? value : ValuePlan.withoutDefault(slot, reading);
         }
-        plan.bind(property, slot, reading, kotlin.nullWarning(property, field));
+        plan.bind(property, value);
     }
 
-    /** A version from before a field was added lacks it. Only an Optional says that the class expects that. */
+    /** A version from before a field was added lacks it. The field then keeps its initial value, or is null. */
     private void bindMissing(ObjectPlan plan, Property property, Layout layout, String field) {
         Class<?> type = property.type().raw();
         Converter converter = JdkValues.CONVERTERS.forClass(type);
         Object absent = type == Optional.class ? Optional.empty() : converter == null ? null : converter.absent;
-        boolean keepsInitialValue = plan.hasInitialValue(property);
-        String message = field + " is not among the fields of " + layout.name + ", "
-                + layout.slots.stream().map(Slot::name).toList();
-        if (type.isPrimitive() && !keepsInitialValue) {
-            throw new IllegalArgumentException(message + "; rename it, or " + remedy(plan, property));
-        } else if (layout.hasGroup(property.name())) {
-            reader.warnings.once(message + ", and gets no value, because a group cannot be read into a class;"
-                    + " read its fields from a Struct");
-        } else if (absent == null && reader.fieldWatch.mayExplain(layout.name + "." + property.name())) {
-            reader.warnings.once(message + (keepsInitialValue ? ", and keeps its initial value"
-                    : ", and is read as null") + "; rename it, or declare it as Optional");
+        if (layout.hasGroup(property.name())) {
+            throw new IllegalArgumentException(field + " is a group in " + layout.name
+                    + ", which cannot be read into a class; remove the field, and read the group from a Struct");
+        } else if (plan.hasInitialValue(property)) {
+            return;
+        } else if (absent == null && ObjectPlan.nullable(property) != null) {
+            throw new IllegalArgumentException(field + " is not among the fields of " + layout.name + ", "
+                    + layout.slots.stream().map(Slot::name).toList() + "; rename it, or " + remedy(plan, property));
         }
-        if (!keepsInitialValue) {
-            plan.bindMissing(property, absent);
-            kotlin.checkMissing(property, field);
-        }
+        plan.bindMissing(property, absent);
     }
 
-    /** Tells how a primitive field can do without a stored value. */
+    /** Tells how a field that cannot be null can do without a stored value. */
     private static String remedy(ObjectPlan plan, Property property) {
-        return "declare it as " + Scalars.boxed(property.type().raw()).getSimpleName() + (plan.type.isRecord() ? ""
+        return "declare it as " + ObjectPlan.nullable(property) + (plan.type.isRecord() ? ""
                 : ", or give it an initial value other than 0 or false and a constructor without arguments");
     }
 
@@ -150,13 +153,15 @@ final class Planner {
     private Reading nested(JavaType type, Slot slot, ValueType stored, String place) {
         List<Property> fields = type.declaredProperties().stream()
                 .filter(property -> !Annotations.isTransient(type, property)).toList();
+        Property only = fields.size() == 1 ? fields.get(0) : null;
+        boolean isWrapper = only != null && (only.name().equals("value") || KotlinFields.isValueClass(type.raw()));
         if (state != null && !slot.references().isEmpty() && stored.kind() != Kind.LIST) {
             if (!state.types().contains(slot.references())) {
                 throw new IllegalArgumentException(place + " refers to " + slot.references() + ", which is not loaded;"
                         + " add it to the builder's types, or declare the field as the class of the key");
             }
             Table table = state.table(slot.references());
-            if (fields.size() != 1 || table.layout.match(fields.get(0).name()) != null) {
+            if (!isWrapper || table.layout.match(only.name()) != null) {
                 ObjectPlan plan = object(type, table.layout, place);
                 plan.key = table.key;
                 referenced.put(plan, table);
@@ -166,13 +171,20 @@ final class Planner {
         }
         if (stored.kind() == Kind.STRUCT) {
             return object(type, stored.layout(), place).reading();
-        } else if (fields.size() != 1 || hasFields(fields.get(0).type())
-                && reader.converters.forClass(fields.get(0).type().raw()) == null) {
+        } else if (only == null || hasFields(only.type()) && reader.converters.forClass(only.type().raw()) == null) {
             throw misfit(type, stored, place);
+        } else if (!isWrapper && !standsFor(type, only, slot)) {
+            throw new IllegalArgumentException(place + " is stored as " + stored + ", which is not the " + only.name()
+                    + " of a " + type.raw().getName() + "; if the class only wraps that value, name its field value");
         }
-        Reading only = property(fields.get(0), slot, stored, place);
-        kotlin.checkSkippedConstructor(type.raw(), Set.of(fields.get(0).field()));
-        return ObjectPlan.wrapper(type.raw(), fields.get(0), only);
+        kotlin.checkSkippedConstructor(type.raw(), Set.of(only.field()));
+        return ObjectPlan.wrapper(type.raw(), only, property(only, slot, stored, place));
+    }
+
+    /** Tells whether the only field of a class is named like a stored field, or is the key that the class declares. */
+    private static boolean standsFor(JavaType type, Property only, Slot slot) {
+        return Layout.isSimilar(only.name(), slot.steps().get(slot.steps().size() - 1))
+                || List.of(only.name()).equals(Annotations.key(type.raw()));
     }
 
     private Reading container(JavaType type, Slot slot, ValueType stored, String place) {

@@ -7,6 +7,8 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The enums and structs of a view. States share it for as long as its hash and the unfilled fields stay the same,
@@ -35,6 +37,13 @@ final class Schema {
     /** Returns the struct of a name, whose fields may follow later. */
     Layout layout(String name) {
         return layouts.computeIfAbsent(name, absent -> new Layout(name, reader));
+    }
+
+    /** Returns the names of the unfilled fields that read as their default, and not as null. */
+    Set<String> unfilledWithDefaults() {
+        return layouts.values().stream().flatMap(layout -> layout.slots.stream())
+                .filter(slot -> reader.isUnfilled(slot) && (!slot.canBeNull() || slot.defaultMessage() != null))
+                .map(Slot::toString).collect(Collectors.toSet());
     }
 
     ValueType type(String word, String label, String collection) {

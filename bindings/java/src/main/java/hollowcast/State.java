@@ -40,6 +40,11 @@ public final class State {
     private final Map<String, IntervalIndex> intervals;
     /** Caches the first typed table of each class, since programs ask for it in each request. */
     private final Map<Class<?>, TypedTable<?>> typedTables = new ConcurrentHashMap<>();
+    /**
+     * A retired state must not refer to a young object that leads back to it or to its files. A concurrent collection
+     * of G1 takes such an object for alive until it has grown old, which takes up to 15 collections.
+     */
+    private volatile boolean isRetired;
 
     State(List<Line> lines, Schema schema, Map<String, ByteBuffer> files, Map<String, String> tags,
             Map<String, Table> tables, Map<String, Index> indexes, Map<String, IntervalIndex> intervals) {
@@ -50,11 +55,26 @@ public final class State {
         dataset = view.word(2);
         content = view.word(3);
         this.schema = schema;
-        this.files = files;
+        this.files = withViews(files);
         this.tags = Collections.unmodifiableMap(new TreeMap<>(tags));
-        this.tables = new HashMap<>(tables);
-        this.indexes = new HashMap<>(indexes);
-        this.intervals = new HashMap<>(intervals);
+        this.tables = withViews(tables);
+        this.indexes = withViews(indexes);
+        this.intervals = withViews(intervals);
+    }
+
+    /** Copies a map, and lets it create the views that it would otherwise keep from their first use on. */
+    private static <T> Map<String, T> withViews(Map<String, T> map) {
+        var copy = new HashMap<>(map);
+        copy.keySet();
+        copy.values();
+        copy.entrySet();
+        return copy;
+    }
+
+    /** Tells the state that its consumer has a later one. It stays valid. */
+    void retire() {
+        isRetired = true;
+        typedTables.clear();
     }
 
     static List<String> unfilledIn(List<Line> view) {
@@ -139,6 +159,9 @@ public final class State {
         var typed = new TypedTable<>(table, wanted, readers(table.layout, wanted));
         if (cached == null) {
             typedTables.put(wanted, typed);
+            if (isRetired) {
+                typedTables.remove(wanted);
+            }
         }
         return typed;
     }

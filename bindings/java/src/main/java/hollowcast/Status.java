@@ -86,9 +86,8 @@ public final class Status {
     }
 
     /**
-     * Returns the fields that the program names and the state does not fill, such as {@code Item.price}, sorted. They
-     * read as null, 0 or another default. A program names fields by {@code require}, its classes, generated code, an
-     * index or a {@link Field}.
+     * Returns the fields that the program names and the state does not fill, such as {@code Item.price}, sorted.
+     * A program names fields by {@code require}, its classes, generated code, an index or a {@link Field}.
      */
     public List<String> unfilledFields() {
         return unfilledFields;

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.IntFunction;
 
 /**
@@ -30,6 +31,8 @@ public final class Table implements Records {
     /** The key if it is one integer of the record itself, and else null. */
     private final Slot integerKey;
     private final boolean hasTextKey;
+    /** Whether a field of the key has several notations, so that a miss needs a second look. */
+    private final boolean hasSpellings;
     private final int shards;
     private final Level[] levels;
     /** The table holds this one of {@code rangeCount} ranges of the key hashes. */
@@ -51,6 +54,7 @@ public final class Table implements Records {
         key = line.from(5).stream().map(layout::at).toArray(Slot[]::new);
         integerKey = key.length == 1 && key[0].type().isInteger() && key[0].outer() == null ? key[0] : null;
         hasTextKey = key.length == 1 && key[0].type().kind() == Kind.TEXT;
+        hasSpellings = Arrays.stream(key).anyMatch(field -> Spellings.vary(field.type(), field.label()));
         shards = (int) parts.stream().filter(part -> part.markWidth() == 2).count();
     }
 
@@ -85,7 +89,8 @@ public final class Table implements Records {
             throw new IllegalArgumentException("expected a power of two up to 64 partitions, found " + count);
         }
         byte[] bytes = bytesOf(values);
-        return Part.scale(bytes == null ? Xxh3.empty(seed) : Xxh3.hash(bytes, seed), count);
+        byte[] stored = bytes == null ? null : Objects.requireNonNullElse(respelled(bytes), bytes);
+        return Part.scale(stored == null ? Xxh3.empty(seed) : Xxh3.hash(stored, seed), count);
     }
 
     /** Returns the record whose key is this integer, or null. For a UInt64, the number is taken as unsigned. */
@@ -93,7 +98,7 @@ public final class Table implements Records {
         return integerKey == null ? get(new Object[] {number}) : findInteger(number, STRUCTS);
     }
 
-    /** Returns the record whose key is this text or enumerant, or null. A text must be spelled as it is stored. */
+    /** Returns the record whose key is this text or enumerant, or null. A logical type may be in any notation. */
     public Struct get(String text) {
         return find(hasTextKey && text != null ? Keys.primary(text) : bytesOf(new Object[] {text}), STRUCTS);
     }
@@ -112,7 +117,7 @@ public final class Table implements Records {
     /** Like {@link #get(Object...)}, with any kind of result. */
     <T> T read(Object[] values, RecordReader<T> reader) {
         Object only = values.length == 1 ? values[0] : null;
-        if (hasTextKey && only instanceof String text && key[0].type().logical() == null) {
+        if (hasTextKey && only instanceof String text) {
             return find(Keys.primary(text), reader);
         } else if (integerKey != null && (only instanceof Long || only instanceof Integer small && small >= 0)) {
             // A negative Integer must not find a UInt64, as a negative long does.
@@ -148,7 +153,7 @@ public final class Table implements Records {
                 .toArray(byte[][]::new);
         long[] hashes = new long[bytes.length];
         Arrays.setAll(hashes, at -> bytes[at] == null ? 0 : Xxh3.hash(bytes[at], seed));
-        return inBatches(hashes, at -> bytes[at] == null ? impossible() : find(hashes[at], 0, bytes[at], reader));
+        return inBatches(hashes, at -> bytes[at] == null ? impossible() : find(hashes[at], bytes[at], reader));
     }
 
     @Override
@@ -193,7 +198,7 @@ public final class Table implements Records {
     /** Returns the record with the bytes of a key. It is null also for a key of another part. */
     Struct held(byte[] bytes) {
         long hash = Xxh3.hash(bytes, seed);
-        return Part.scale(hash, rangeCount) == rangeIndex ? find(hash, 0, bytes, STRUCTS) : null;
+        return Part.scale(hash, rangeCount) == rangeIndex ? locate(hash, 0, bytes, STRUCTS) : null;
     }
 
     private <T> List<T> inBatches(long[] hashes, IntFunction<T> lookup) {
@@ -242,25 +247,43 @@ public final class Table implements Records {
     private <T> T findInteger(long number, RecordReader<T> reader) {
         ValueType type = integerKey.type();
         long bits = type.truncate(number);
-        boolean fits = type.toLong(bits) == number;
-        return fits ? find(Xxh3.hash(bits, type.width(), seed), bits, null, reader) : impossible();
+        if (type.toLong(bits) != number) {
+            return impossible();
+        }
+        long hash = Xxh3.hash(bits, type.width(), seed);
+        T found = locate(hash, bits, null, reader);
+        return found != null ? found : absent(hash);
     }
 
     private <T> T find(byte[] bytes, RecordReader<T> reader) {
-        return bytes == null ? impossible() : find(Xxh3.hash(bytes, seed), 0, bytes, reader);
+        return bytes == null ? impossible() : find(Xxh3.hash(bytes, seed), bytes, reader);
+    }
+
+    private <T> T find(long hash, byte[] bytes, RecordReader<T> reader) {
+        T found = locate(hash, 0, bytes, reader);
+        return found != null ? found : hasSpellings ? findRespelled(hash, bytes, reader) : absent(hash);
+    }
+
+    private <T> T findRespelled(long missedHash, byte[] missed, RecordReader<T> reader) {
+        byte[] bytes = respelled(missed);
+        long hash = bytes == null ? missedHash : Xxh3.hash(bytes, seed);
+        T found = bytes == null ? null : locate(hash, 0, bytes, reader);
+        return found != null ? found : absent(hash);
+    }
+
+    private byte[] respelled(byte[] bytes) {
+        return hasSpellings ? Keys.respelled(key, bytes) : null;
     }
 
     /** Finds a key by its bytes, or if these are null, by the bits of the integer key. */
-    private <T> T find(long hash, long bits, byte[] bytes, RecordReader<T> reader) {
+    private <T> T locate(long hash, long bits, byte[] bytes, RecordReader<T> reader) {
         Part shard = shardOf(hash);
         if (shard != null) {
             int row = shard.rowOf(hash);
             int marks = shard.marksOf(row);
             T found = (marks & Part.DEAD) == 0 ? withKey(shard, row, bits, bytes, reader) : null;
-            if (found != null) {
+            if (found != null || (marks & Part.TOUCHED) == 0) {
                 return found;
-            } else if ((marks & Part.TOUCHED) == 0) {
-                return absent(hash);
             }
         }
         return findChanged(hash, bits, bytes, reader);
@@ -280,7 +303,7 @@ public final class Table implements Records {
                 }
             }
         }
-        return absent(hash);
+        return null;
     }
 
     /** Ends each search that has found nothing. A table has no rows of other parts, so a hit needs no test. */

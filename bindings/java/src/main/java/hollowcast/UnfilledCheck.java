@@ -1,14 +1,15 @@
 package hollowcast;
 
 import java.util.Iterator;
+import java.util.function.Predicate;
 
 /**
- * Refuses a version that no longer populates a field which a class declares as a primitive, so that every lookup would
- * throw (keeps semantics 38).
+ * Refuses a version that no longer populates a field which a class needs (keeps semantics 38).
  *
  * <p>Only the schema and the list of unfilled fields lead to a refusal, never a null in a populated field. But a listed
  * field can be harmless: after an upsert, the older records still have it, and a nested struct around it may be null.
- * So the check accepts the version as soon as it can read one record.
+ * So the check accepts the version as soon as one record has all that the class needs. In an unfilled field that cannot
+ * be null, the default is no value.
  */
 record UnfilledCheck(Class<?> type) implements Consumer.Check {
     /** Bounds the time of a refusal, in which each attempt throws. */
@@ -20,27 +21,40 @@ record UnfilledCheck(Class<?> type) implements Consumer.Check {
             return;
         }
         Table table = next.table(State.typeName(type));
-        var planner = new Planner(table.layout.reader, next);
-        planner.object(JavaType.of(type), table.layout, type.getName());
-        if (!planner.unfilledPrimitives.isEmpty() && table.size() > 0 && !canReadAny(next, table)) {
+        Planner planner = Planner.withoutDefaults(table.layout.reader, next);
+        ObjectPlan plan = planner.object(JavaType.of(type), table.layout, type.getName());
+        if (!planner.unfilledNeeds.isEmpty() && failsForAll(table, record -> canRead(next, plan, record))) {
             throw new IllegalArgumentException("no record of " + table.name() + " can be read: "
-                    + String.join("; ", planner.unfilledPrimitives));
+                    + String.join("; ", planner.unfilledNeeds));
         }
     }
 
-    private boolean canReadAny(State state, Table table) {
+    /** Does the same for a field that the program reads by its name. */
+    static void checkField(Table table, Slot slot) {
+        if (table.layout.reader.isUnfilled(slot) && failsForAll(table, record -> hasValue(record, slot))) {
+            throw new IllegalArgumentException("the version does not populate " + slot
+                    + "; if the program can do without it, end its type in require with ?");
+        }
+    }
+
+    private static boolean failsForAll(Table table, Predicate<Struct> test) {
         Iterator<Struct> records = table.iterator();
         for (int attempt = 0; attempt < MAX_ATTEMPTS && records.hasNext(); attempt++) {
-            if (canRead(state, records.next().withoutColumns())) {
-                return true;
+            if (test.test(records.next().withoutColumns())) {
+                return false;
             }
         }
-        return false;
+        return table.size() > 0;
     }
 
-    private boolean canRead(State state, Struct record) {
+    private static boolean hasValue(Struct record, Slot slot) {
+        return !record.isNull(slot)
+                && (slot.canBeNull() || record.holder(slot).bits(slot) != slot.type().truncate(slot.defaultBits()));
+    }
+
+    private static boolean canRead(State state, ObjectPlan plan, Struct record) {
         try {
-            state.read(record, type);
+            new ObjectGraph(state).read(plan, record);
             return true;
         } catch (IllegalArgumentException unreadable) {
             return false;

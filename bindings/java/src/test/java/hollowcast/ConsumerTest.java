@@ -50,6 +50,30 @@ class ConsumerTest extends Fixture {
         assertEquals(List.of(1L, "pinned"), List.of(consumer.status().target(), consumer.status().hold().get()));
     }
 
+    private static boolean hasTwoMovies(State old, State next) {
+        return next.table("Movie").size() == 2;
+    }
+
+    private static void readMovies(State old, State next) {
+        next.table("Movie");
+    }
+
+    @Test
+    void aTestThatReturnsFalseRefusesTheVersion() {
+        movies();
+        List<Consumer> consumers = List.of(
+                dataset.open(builder -> builder.accept((old, next) -> hasTwoMovies(old, next))),
+                dataset.open(builder -> builder.accept(ConsumerTest::hasTwoMovies)));
+        Consumer lenient = dataset.open(
+                builder -> builder.accept((old, next) -> next.table("Movie")).accept(ConsumerTest::readMovies));
+        dataset.publish("Movie", "id", SOLARIS);
+        for (Consumer consumer : consumers) {
+            contains("refuses version 2: the test given to accept returned false", consumer.status().failure());
+            assertEquals(1, consumer.state().version());
+        }
+        assertEquals(2, lenient.state().version());
+    }
+
     @Test
     void paceDelaysNewVersions() throws Exception {
         Consumer consumer = movies().open(builder -> builder.poll(Duration.ofMillis(10)).pace(Duration.ofHours(1)));

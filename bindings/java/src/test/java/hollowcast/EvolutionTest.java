@@ -149,7 +149,7 @@ class EvolutionTest extends Fixture {
 
         builder().typeName(Full.class, "Item").build()
                 .runCycle(cycle -> cycle.add(new Full(1, 7, 5, 8, new Box(1, 2))));
-        Consumer consumer = dataset.open(builder -> builder.require("Item", Map.of("box.depth", "Int32")));
+        Consumer consumer = dataset.open(builder -> builder.require("Item", Map.of("box.depth", "Int32?")));
         Producer producer = builder().typeName(Reduced.class, "Item").allowMissing().build();
         Logger logger = Logger.getLogger("hollowcast");
         logger.setFilter(entry -> warnings.add(entry.getMessage()));

@@ -94,13 +94,13 @@ class IntervalsTest extends Fixture {
             {"at", "2026-03-07T12:00:00", "late"}, {"at", "2026-03-07T18:00:00.000Z", "late"},
             {"at", "2026-03-07T11:59:59.5000Z", "early"}, {"at", "2026-03-07T11:59:59.5001Z", null},
             {"at", "infinity", null}, {"clock", "09:30:00.250", "early"}, {"clock", "24:00:00", null},
-            {"day", "2026-03-08", "night"},
+            {"day", "2026-03-08", "night"}, {"at", "2026-03-07 13:00:00Z", "late"}, {"at", "2026-03-07", "early"},
+            {"day", "2026-03-08T00:00:00Z", "night"}, {"clock", "9:30", "early"}, {"clock", "18:00:00.000", "late"},
         }) {
             Struct found = state.intervalIndex(each[0]).get(each[1]);
             assertEquals(each[2], found == null ? null : found.getString("name"), each[1]);
         }
-        Map.of("", "at", "1772884800", "at", "2026-03-07 13:00:00Z", "at", "2026-03-07", "at", "2026-3-8", "day",
-                        "08.03.2026", "day", "2026-03-08T00:00:00Z", "day", "9:30", "clock", "18:00:00.000", "clock")
+        Map.of("", "at", "1772884800", "at", "2026-03", "at", "2026-3-8", "day", "08.03.2026", "day", "9.30", "clock")
                 .forEach((text, index) -> rejects("cannot be searched", () -> state.intervalIndex(index).get(text)));
         assertEquals(1, state.index("a").range(null, "2026-03-07T13:00:00+02:00").stream().count());
         Map.of("2026-03", 3L, "2026-03-07", 2L, "2026-03-07T12:00", 1L, "2026-03-07T17:00:00+17:00", 1L)
@@ -130,7 +130,7 @@ class IntervalsTest extends Fixture {
     }
 
     @Test
-    void rangesOverPlainTextsWarnOnce() {
+    void onlyIntervalsOverPlainTextsWarn() {
         var logged = new ArrayList<String>();
         Logger logger = Logger.getLogger("hollowcast");
         logger.setFilter(entry -> !entry.getMessage().contains("--column to=time") || !logged.add(entry.getMessage()));
@@ -138,10 +138,8 @@ class IntervalsTest extends Fixture {
             State state = dataset.publish("Shift", "id", "{\"id\": 1, \"from\": \"8:00\", \"to\": \"12:00\"}")
                     .open(builder -> builder.intervalIndex("hours", "Shift", "from", "to")
                             .sortedIndex("to", "Shift", "to")).state();
+            assertEquals(1, state.index("to").range(null, "9:00").stream().count());
             assertEquals(1, logged.size());
-            state.index("to").range("9:00", null);
-            state.index("to").range(null, "9:00");
-            assertEquals(2, logged.size());
         } finally {
             logger.setFilter(null);
         }

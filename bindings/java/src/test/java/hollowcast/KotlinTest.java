@@ -2,6 +2,7 @@ package hollowcast;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.List;
 import java.util.logging.Logger;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Fields of Kotlin classes that are misread get warnings, and keep their values. */
+/** Fields of Kotlin classes get their stored values, or the read fails. */
 class KotlinTest extends Fixture {
     private final Logger logger = Logger.getLogger("hollowcast");
 
@@ -63,6 +64,26 @@ class KotlinTest extends Fixture {
         String unit = "kg";
     }
 
+    @Metadata(d1 = DECLARATIONS,
+        d2 = {
+            "", "", "id", "", "timeout", "", "count", "Lkotlin/UInt;", "unit", "", "note", "", "", "", "", "", "", "",
+            "", "", "", "", "hits", ""})
+    record Unsigned(long id, int count) { }
+
+    @Metadata(d1 = DECLARATIONS,
+        d2 = {
+            "", "", "id", "", "timeout", "", "count", "", "unit", "", "note", "", "", "", "", "", "", "", "", "", "",
+            "", "hits", ""})
+    static final class Plain {
+        String unit;
+        String note;
+        transient int hits = 1;
+
+        Plain(String unit) {
+            this.unit = unit;
+        }
+    }
+
     @Metadata(d1 = "of a later compiler", d2 = { })
     record Later(long id) { }
 
@@ -77,26 +98,29 @@ class KotlinTest extends Fixture {
     }
 
     @Test
-    void eachMisreadFieldIsNamedOnce() {
-        builder().key(Rule.class, "id").build().runCycle(cycle -> {
-            cycle.add(new Rule(1, 60, "kg"));
-            cycle.add(new Rule(2, 60, null));
-        });
-        assertEquals(List.of("timeout", "count"), takeNamedFields());
-        TypedTable<Rule> rules = dataset.open(builder -> builder.require(Rule.class)).state().table(Rule.class);
-        assertEquals(60, rules.get(1).timeout);
-        contains("declare it as java.time.Duration", warnings);
-        assertEquals(List.of("timeout", "count", "hits"), takeNamedFields());
-        assertNull(rules.get(2).unit);
-        assertNull(rules.get(2).note);
-        assertEquals(List.of("unit"), takeNamedFields());
+    void durationsAndUnsignedNumbersAreRefused() {
+        rejects("Rule.timeout holds a kotlin.time.Duration",
+                () -> dataset.publish(Rule.class, "id", List.of(new Rule(1, 60, "kg"))));
+        rejects("Unsigned.count holds a kotlin.UInt",
+                () -> dataset.publish(Unsigned.class, "id", List.of(new Unsigned(1, 2))));
+        State state = dataset.publish("Rule", "id", "{\"id\": 1, \"timeout\": 2, \"count\": 3}").open().state();
+        rejects("declare it as java.time.Duration", () -> state.table(Rule.class));
+        rejects("Unsigned.count holds a kotlin.UInt", () -> state.table("Rule", Unsigned.class));
     }
 
     @Test
-    void aMissingFieldGetsNoDefault() {
-        dataset.publish("Rule", "id", "{\"id\": 1, \"timeout\": 2, \"count\": 3}");
-        assertNull(dataset.open().state().table(Rule.class).get(1).unit);
-        contains("Rule.unit is missing in the dataset", warnings);
+    void aPropertyThatIsNotNullableIsNeeded() throws Exception {
+        dataset.publish("Plain", "id", "{\"id\": 1}");
+        rejects("Plain.unit is not among the fields", () -> dataset.open().state().table(Plain.class));
+        dataset.publish("Plain", "id", "{\"id\": 1, \"unit\": \"g\"}", "{\"id\": 2}");
+        Consumer consumer = dataset.open(builder -> builder.require(Plain.class));
+        TypedTable<Plain> table = consumer.state().table(Plain.class);
+        assertEquals("g", table.get(1).unit);
+        assertNull(table.get(1).note);
+        rejects("Plain.unit: the value is null; declare the field as nullable", () -> table.get(2));
+        contains("Plain.hits is null or 0 instead of its default", warnings);
+        run("rollback", "1");
+        contains("does not populate Plain.unit", assertThrows(HollowcastException.class, consumer::refresh));
     }
 
     @Test
@@ -107,19 +131,12 @@ class KotlinTest extends Fixture {
         assertEquals(-1, counter.count);
         assertEquals("[9223372036854775808]", counter.counts.toString());
         assertEquals("kg", counter.unit);
-        assertEquals(1, warnings.size(), warnings::toString);
-        contains("and keeps its initial value", warnings);
+        assertEquals(List.of(), warnings);
     }
 
     @Test
     void unknownMetadataOnlyWarns() {
         assertEquals(new Later(1), movies().open().state().table("Movie", Later.class).get(1));
         contains("cannot read the Kotlin metadata of " + Later.class.getName(), warnings);
-    }
-
-    private List<String> takeNamedFields() {
-        List<String> fields = warnings.stream().map(text -> text.replaceFirst(".*Rule\\.(\\w+) .*", "$1")).toList();
-        warnings.clear();
-        return fields;
     }
 }

@@ -10,12 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.ref.Reference;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -152,6 +154,50 @@ class MappingsTest extends Fixture {
                 consumer.pin(1);
                 System.out.println(assertThrows(HollowcastException.class, () -> consumer.pin(2)).getMessage());
                 Reference.reachabilityFence(Stream.of(kept, other));
+            }
+        }
+    }
+
+    /**
+     * The consumer made young objects that led to the old state or its files, and a concurrent collection takes those
+     * for alive. So it needed as many collections as an object needs to grow old.
+     */
+    @Test
+    void oneConcurrentCollectionFreesAnOldVersion() throws Exception {
+        var random = new Random(1);
+        for (int version = 1; version <= 2; version++) {
+            dataset.publish("Movie", "id", IntStream.range(0, 3000).mapToObj(
+                    id -> "{\"id\": " + id + ", \"title\": \"" + new BigInteger(400, random).toString(36) + "\"}")
+                    .toArray(String[]::new));
+            run("snapshot");
+        }
+        run(java("-XX:-UseSerialGC", "-XX:+UseG1GC", "-Xmx128m", "-Xmn16m", "-XX:+ExplicitGCInvokesConcurrent",
+                Aged.class.getName(), dataset.url()));
+    }
+
+    /** Lets a version grow old, leaves it, and collects once. */
+    static final class Aged {
+        static volatile byte[] garbage;
+
+        record Movie(String title) { }
+
+        public static void main(String[] arguments) throws InterruptedException {
+            try (Consumer consumer = Consumer.builder(arguments[0]).stateDirectory(Path.of("own")).pinned(1)
+                    .onChange((old, next) -> Stream.ofNullable(old).forEach(state -> state.table(Movie.class)))
+                    .start()) {
+                for (int count = 0; count < 400_000; count++) {
+                    garbage = new byte[1000];
+                }
+                consumer.state().types();
+                consumer.state().table(Movie.class);
+                consumer.pin(2);
+                consumer.refresh();
+                assertTrue(consumer.status().retiredBytes() > 100_000);
+                assertTrue(Collector.OF_PROCESS.release(System.nanoTime()));
+                for (int attempt = 0; attempt < 500 && consumer.status().retiredBytes() > 0; attempt++) {
+                    Thread.sleep(20);
+                }
+                assertEquals(0, consumer.status().retiredBytes());
             }
         }
     }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -138,25 +139,40 @@ class RollbackTest extends Fixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void initialValuesReplaceTheDefaultsOfTheSchema(boolean isPacked) throws Exception {
-        String fields = "quota @1 :Int32; limit @2 :Int8 = -3; unit @3 :Text = \"kg\"; stock @4 :Int32 = 4;";
+        String fields = "quota @1 :Int32; limit @2 :Int8 = -3; unit @3 :Text = \"kg\";";
         publishRows("", Stream.of("{'id':1}"), "--packed");
-        publishRows(fields, Stream.of("{'id':1,'quota':0,'limit':-3,'unit':'g','stock':5}"));
+        publishRows(fields, Stream.of("{'id':1,'quota':0,'limit':-3,'unit':'g'}"));
         Consumer consumer = open(isPacked, builder -> builder.require(Row.class));
-        assertEquals("0 -3 g 5", consumer.state().table(Row.class).get(1).toString());
+        assertEquals("0 -3 g", consumer.state().table(Row.class).get(1).toString());
         run("rollback", "1");
         consumer.refresh();
-        assertEquals("100 7 lb 4", consumer.state().table(Row.class).get(1).toString());
+        assertEquals("100 7 lb", consumer.state().table(Row.class).get(1).toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void requireTakesNoDefaultOfTheSchemaForAValue(boolean isPacked) throws Exception {
+        record Row(int stock) { }
+
+        publishRows("", Stream.of("{'id':1}"), "--packed");
+        publishRows("stock @1 :Int32 = 4;", Stream.of("{'id':1,'stock':5}"));
+        List<Consumer> consumers = List.of(open(isPacked, builder -> builder.require(Row.class)),
+                open(isPacked, builder -> builder.require("Row", Map.of("stock", "Int32"))));
+        run("rollback", "1");
+        for (Consumer consumer : consumers) {
+            contains("does not populate Row.stock", assertThrows(HollowcastException.class, consumer::refresh));
+            assertEquals(new Row(5), consumer.state().table(Row.class).get(1));
+        }
     }
 
     static final class Row {
         int quota = 100;
         Long limit = 7L;
         String unit = "lb";
-        int stock;
 
         @Override
         public String toString() {
-            return quota + " " + limit + " " + unit + " " + stock;
+            return quota + " " + limit + " " + unit;
         }
     }
 }

@@ -39,7 +39,7 @@ class UnfilledTest extends Fixture {
     }
 
     @Test
-    void eachNamedFieldIsLoggedOnceAfterARollback() throws Exception {
+    void optionalFieldsAreNullAndListedAfterARollback() throws Exception {
         Consumer consumer = dataset.open(builder -> builder.require(Item.class).hashIndex("rank", "Item", "rank"));
         run("rollback", "1");
         consumer.refresh();
@@ -48,8 +48,8 @@ class UnfilledTest extends Fixture {
                 consumer.state().unfilledFields());
         assertEquals(List.of("Item.daily_quota", "Item.rank"), consumer.status().toMap().get("unfilledFields"));
         contains("hollowcast_dataset_unfilled_fields", Metrics.text(consumer));
-        assertEquals(2, warnings.size(), warnings::toString);
-        contains("version 3 no longer writes Item.rank", warnings);
+        assertEquals(new Item(1, null), consumer.state().table(Item.class).get(1));
+        assertEquals(List.of(), warnings);
         consumer.pin(2);
         assertEquals(List.of(), consumer.status().unfilledFields());
     }
@@ -58,7 +58,8 @@ class UnfilledTest extends Fixture {
     void aFieldIsUnfilledWhileTheSchemaLacksIt() {
         Consumer consumer = dataset.open(builder -> builder.require(Item.class).pinned(1));
         assertEquals(List.of("Item.dailyQuota"), consumer.status().unfilledFields());
-        assertEquals(1, warnings.size(), warnings::toString);
+        assertEquals(new Item(1, null), consumer.state().table(Item.class).get(1));
+        assertEquals(List.of(), warnings);
         consumer.unpin();
         assertEquals(List.of(), consumer.status().unfilledFields());
         consumer.pin(1);
@@ -90,13 +91,24 @@ class UnfilledTest extends Fixture {
     }
 
     @Test
-    void aGroupInAClassGetsAWarning() throws Exception {
+    void aGroupInAClassIsRefused() throws Exception {
         record Box(int width) { }
         record Row(Optional<Box> box) { }
 
         publishRows("box :group { width @1 :Int32; }", Stream.of("{'id':1,'box':{'width':2}}"), "--new-type");
-        assertEquals(new Row(Optional.empty()), dataset.open().state().table(Row.class).get(1));
-        contains("a group cannot be read into a class", warnings);
+        rejects("Row.box is a group in Row", () -> dataset.open().state().table(Row.class));
+    }
+
+    @Test
+    void fieldsThatAreRequiredByNameMustBePopulated() throws Exception {
+        Consumer flat = dataset.open(builder -> builder.require("Item", Map.of("rank", "Int64")));
+        Consumer nested = dataset.open(builder -> builder.require("Item", Map.of("size.cm", "Int64")));
+        Consumer lenient = dataset.open(builder -> builder.require("Item", Map.of("rank", "Int64?")));
+        run("rollback", "1");
+        contains("does not populate Item.rank", assertThrows(HollowcastException.class, flat::refresh));
+        contains("does not populate Item.size.cm", assertThrows(HollowcastException.class, nested::refresh));
+        lenient.refresh();
+        assertEquals(3, lenient.state().version());
     }
 
     @Test
