@@ -116,7 +116,7 @@ func TestRequirementsRefuseAVersionThatDoesNotPopulateTheirField(t *testing.T) {
 		equal(t, consumer.State().Version(), 3)
 	}
 	equal(t, refreshed(t, following).Version(), 4)
-	equal(t, hollowcast.Verdict(hollowcast.Require("Item", map[string]string{"quota": "Int64?"}), following.State()), nil)
+	contains(t, hollowcast.Verdict(hollowcast.Require("Item", map[string]string{"quota": "Int64?"}), following.State()), "does not populate")
 	contains(t, refusalOf[struct{ Later string }](following.State()), "Item has no field Later")
 }
 

@@ -114,14 +114,14 @@ func (e *Expectation) compare(state *State) (comparison, error) {
 		if !slices.Equal(key, expected) {
 			return c, fmt.Errorf("the key of %s is %q, but the program expects %q", table.name, key, expected)
 		}
-		if err := c.structure(line.Word(2), table.layout); err != nil {
+		if err := c.structure(line.Word(2), table.layout, true); err != nil {
 			return c, err
 		}
 	}
 	return c, nil
 }
 
-func (c comparison) structure(name string, found *layout) error {
+func (c comparison) structure(name string, found *layout, isRecord bool) error {
 	if c.seen[pairing{name, found}] {
 		return nil
 	}
@@ -132,6 +132,9 @@ func (c comparison) structure(name string, found *layout) error {
 		// A field that was unfilled when the code was generated counts only if its accessor is called.
 		if line.Word(7) != "unfilled" {
 			found.watch.name(found.name, line.Text(1), "exact")
+		}
+		if isRecord && line.Word(3) != "optional" && line.Word(7) != "unfilled" {
+			found.noteNeed(line.Text(1), needsPresence)
 		}
 		if c.has[place] = field != nil; field != nil {
 			known++
@@ -175,7 +178,7 @@ func (c comparison) field(place string, line lines.Line, field *slot) error {
 	case line.Text(6) != "" && typ.references != line.Text(6):
 		return differs("a reference to "+cmp.Or(typ.references, "nothing"), "one to "+line.Text(6))
 	case typ.kind == kindStruct:
-		return c.structure(inner, typ.layout)
+		return c.structure(inner, typ.layout, false)
 	}
 	return nil
 }

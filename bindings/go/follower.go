@@ -189,6 +189,11 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 			process.show(nil, nil)
 			return
 		}
+	} else if old == nil {
+		// An earlier run has accepted this version, but the agent has yet to learn what the program needs.
+		for _, test := range f.options.requirements {
+			_ = test(next)
+		}
 	}
 	f.fields.show(next, isSame)
 	f.state.Store(next)

@@ -19,8 +19,6 @@ type Intervals struct {
 	excludesStart bool
 	excludesEnd   bool
 	filter        *intervalFilter
-	// warning is what the agent has said about the index.
-	warning string
 }
 
 // periodsFeature is needed by a view whose intervals exclude their end, or follow fields that must be equal.

@@ -2,11 +2,9 @@ package hollowcast_test
 
 import (
 	"fmt"
-	"log"
 	"math"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -138,19 +136,6 @@ func TestBandsFollowEqualFields(t *testing.T) {
 	contains(t, panicOf(func() { bands.GetFor("EU", true) }), "in field 2")
 	zone := strings.ToUpper("eu")
 	equal(t, hollowcast.Allocations(func() { bands.GetFor(zone, 2.5) }), 0)
-}
-
-func TestOnlyIntervalsOverPlainTextsWarn(t *testing.T) {
-	var logged strings.Builder
-	log.SetOutput(&logged)
-	defer log.SetOutput(os.Stderr)
-	state := hollowcasttest.New(t).Publish("Shift", "id", map[string]any{"id": 1, "from": "8:00", "to": "12:00"}).
-		Open(hollowcast.IntervalIndex("hours", "Shift", "from", "to"), hollowcast.SortedIndex("to", "Shift", "to")).State()
-	equal(t, strings.Count(logged.String(), "--column to=time"), 1)
-	for range 2 {
-		equal(t, len(slices.Collect(state.Index("to").Range([]any{"9:00"}, nil))), 0)
-	}
-	equal(t, strings.Count(logged.String(), "--column to=time"), 1)
 }
 
 func TestIgnoreCaseNeedsAnIndex(t *testing.T) {

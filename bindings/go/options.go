@@ -32,6 +32,8 @@ type options struct {
 
 	stateDirectory, metricsName string
 	leavesOnSignal              bool
+	// requirements are also among the tests.
+	requirements []func(next *State) error
 	// tick is a second, except in tests.
 	tick time.Duration
 }
@@ -163,14 +165,22 @@ func Accept(test func(old, next *State) error) Option {
 	return func(all *options) { all.tests = append(all.tests, test) }
 }
 
+// requirement is a test that also names the fields that the program needs.
+func requirement(test func(next *State) error) Option {
+	return func(all *options) {
+		Accept(func(_, next *State) error { return test(next) })(all)
+		all.requirements = append(all.requirements, test)
+	}
+}
+
 // Require refuses versions that lack a type or one of these fields, that no longer populate a field, or in which it has
 // another type. The map has dotted names, and types as `hollowcast publish` prints them or its --column takes them:
-// "Int64", "List(Text)", "timestamp", "decimal(9,2)". A field with a logical type also has its stored type. With a "?"
-// at the end, the field need not be populated. "Text -> Brand" also requires that it is a reference to that type.
+// "Int64", "List(Text)", "timestamp", "decimal(9,2)". A field with a logical type also has its stored type. A "?" does
+// not count. "Text -> Brand" also requires that the field is a reference to that type.
 //
 // To check the struct that you read the records into, use [RequireStruct].
 func Require(typeName string, fields map[string]string) Option {
-	return Accept(func(_, next *State) error {
+	return requirement(func(next *State) error {
 		table := next.Table(typeName)
 		if table == nil {
 			return fmt.Errorf("it has no type %s", typeName)
@@ -189,14 +199,12 @@ func Require(typeName string, fields map[string]string) Option {
 				return fmt.Errorf("%s.%s is a reference to %s, but the program expects one to %s", typeName, name,
 					cmp.Or(found.typ.references, "nothing"), target)
 			}
-			if strings.HasSuffix(strings.TrimSpace(spelling), "?") {
-				continue
-			}
 			var members []member
 			for _, field := range path {
+				field.owner.noteNeed(field.name, needsValues)
 				members = append(members, member{slot: field})
 				if slices.Contains(next.unfilled, field.owner.name+"."+field.name) && table.lacksValues(members) {
-					return fmt.Errorf("it does not populate %s.%s; restore the field in the producer, or end its type with ?",
+					return fmt.Errorf("it does not populate %s.%s; restore the field in the producer, or leave it out of Require",
 						typeName, name)
 				}
 			}

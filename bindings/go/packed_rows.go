@@ -190,7 +190,7 @@ func (r Record) readPacked(field *slot) Value {
 		}
 	}
 	if !field.typ.isPointer() {
-		return Value{typ: field.typ, bits: r.packedBits(field.offset, field.typ.width) ^ field.defaultBits}
+		return field.number(r.packedBits(field.offset, field.typ.width))
 	}
 	var value Value
 	if nested := r.file.nested; nested != nil && field.typ.kind >= kindList {

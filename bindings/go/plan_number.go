@@ -26,7 +26,7 @@ func (b *bitField) of(data []byte) uint64 { return peek(data, 64*b.word) >> (b.s
 // asNumber returns the short form of a step, if it has one.
 func (s *step) asNumber() (numberStep, bool) {
 	from := s.from
-	if s.plan.action != copyBits || s.hasTwin || len(from.conditions) > 1 {
+	if s.plan.action != copyBits || s.hasTwin || from.hidesNull || len(from.conditions) > 1 {
 		return numberStep{}, false
 	}
 	number := numberStep{

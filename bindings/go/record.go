@@ -93,7 +93,7 @@ func (r Record) read(field *slot) Value {
 		return Value{}
 	}
 	if !field.typ.isPointer() {
-		return Value{typ: field.typ, bits: r.bits(field.offset, field.typ.width) ^ field.defaultBits}
+		return field.number(r.bits(field.offset, field.typ.width))
 	}
 	if field.offset < int(r.pointers) {
 		if value := pointerAt(field.typ, r.file, r.at+8*(int(r.words)+field.offset)); value.typ != nil {
@@ -101,6 +101,14 @@ func (r Record) read(field *slot) Value {
 		}
 	}
 	return field.defaultValue()
+}
+
+// number returns the value of a field that is no pointer, given its stored bits.
+func (field *slot) number(stored uint64) Value {
+	if field.hidesNull && stored == 0 {
+		return Value{}
+	}
+	return Value{typ: field.typ, bits: stored ^ field.defaultBits}
 }
 
 // meets tells whether a member of a union is present in a record that is not packed.

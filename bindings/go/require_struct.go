@@ -23,7 +23,7 @@ import (
 // No single value refuses a version: a read can still fail for a null, for a number that is too large, or in a type's
 // own UnmarshalJSON.
 func RequireStruct[T any](typeName string) Option {
-	return Accept(func(_, next *State) error {
+	return requirement(func(next *State) error {
 		table := next.Table(typeName)
 		if table == nil {
 			return fmt.Errorf("it has no type %s", typeName)
@@ -42,6 +42,8 @@ type structCheck struct {
 	seen map[typePair]bool
 	// path leads from a record to the values that are being checked.
 	path []member
+	// isOptional is set if a record need not have these values.
+	isOptional bool
 }
 
 func (c structCheck) inside(field member) structCheck {
@@ -83,9 +85,10 @@ func (c structCheck) members(p *plan) error {
 	stored := p.stored.layout
 	for _, step := range p.steps {
 		from := step.from
-		isSkipped := c.isUnfilled(stored, from) && (from.typ.isPointer() || from.conditions != nil || step.skipsZero)
-		if !isSkipped {
-			if err := c.inside(from).plan(step.plan, step.place); err != nil {
+		if !c.isUnfilled(stored, from) {
+			inner := c.inside(from)
+			inner.isOptional = c.isOptional || !step.isNeeded()
+			if err := inner.plan(step.plan, step.place); err != nil {
 				return err
 			}
 		}
@@ -124,13 +127,18 @@ func (c structCheck) populated(p *plan) error {
 		hasValues := func(twin step) bool {
 			return twin.name == own.name && (!c.unfilled[twin.place] || !c.table.lacksValues(c.inside(twin.from).path))
 		}
-		if nullRuleOf(own.field.Type) != optional && !own.field.MayLack && !slices.ContainsFunc(steps, hasValues) {
+		if own.isNeeded() && !own.hasTwin && !c.isOptional {
+			p.stored.layout.noteNeed(own.from.name, needsValues)
+		}
+		if own.isNeeded() && !slices.ContainsFunc(steps, hasValues) {
 			return fmt.Errorf("it does not populate %s, which the field %s of %v needs; restore it in the producer, "+
 				"or make the field a pointer", own.place, own.field.Declared.Name, p.typ)
 		}
 	}
 	return nil
 }
+
+func (s *step) isNeeded() bool { return nullRuleOf(s.field.Type) != optional && !s.field.MayLack }
 
 // checkRivals takes a name that no field reads. It fails if that is because several fields have the name, since
 // encoding/json then ignores them all.

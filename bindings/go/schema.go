@@ -97,6 +97,8 @@ type slot struct {
 	// defaultMessage has the value of a null pointer at its root.
 	defaultMessage *mapping
 	conditions     []condition
+	// hidesNull is set for an unfilled number, bool or enum that cannot be null. Its default then stands for null.
+	hidesNull bool
 	// name is the steps, joined by points.
 	name string
 	// onRead is called by noteRead. It is cheap after the first call.
@@ -109,13 +111,14 @@ type condition struct {
 	value  uint64
 }
 
+// schema is shared by states for as long as its hash and the unfilled fields stay the same.
 type schema struct {
 	hash    string
 	layouts map[string]*layout
 	enums   map[string][]string
 }
 
-func parseSchema(hash string, view []lines.Line, watch *fieldWatch) (*schema, error) {
+func parseSchema(hash string, view []lines.Line, unfilled map[string]bool, watch *fieldWatch) (*schema, error) {
 	parsed := &schema{hash, map[string]*layout{}, map[string][]string{}}
 	var current *layout
 	for _, line := range view {
@@ -136,6 +139,9 @@ func parseSchema(hash string, view []lines.Line, watch *fieldWatch) (*schema, er
 			field.name = strings.Join(field.steps, ".")
 			field.onRead = watch.watch(current.name, field.name)
 			current.byName[field.name] = field
+			if unfilled[current.name+"."+field.name] {
+				field.hidesNull, field.defaultMessage = !field.typ.isPointer() && field.conditions == nil, nil
+			}
 		}
 	}
 	return parsed, nil

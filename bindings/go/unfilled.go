@@ -47,6 +47,8 @@ type fieldWatch struct {
 	mutex sync.Mutex
 	// named has the line `reads` for each name such as Item.price.
 	named map[string]string
+	// needs has a further line for each field without which the program refuses a version, and for each reason.
+	needs map[string]bool
 	// agent gets these lines. It is nil until the first view.
 	agent *connection
 	// version is that of the state, to which listed and unfilled belong.
@@ -56,7 +58,7 @@ type fieldWatch struct {
 }
 
 func newFieldWatch() *fieldWatch {
-	return &fieldWatch{named: map[string]string{}, unfilled: map[string]bool{}}
+	return &fieldWatch{named: map[string]string{}, needs: map[string]bool{}, unfilled: map[string]bool{}}
 }
 
 // name notes that the program reads a field of a struct. spelling is "exact" or "any-case".
@@ -79,6 +81,31 @@ func (w *fieldWatch) name(structName, field, spelling string) {
 	}
 }
 
+// need tells why the program refuses a version.
+type need string
+
+const (
+	// needsValues refuses one that lacks a field or does not populate it.
+	needsValues need = "needed"
+	// needsPresence refuses only one that lacks it.
+	needsPresence need = "present"
+)
+
+// noteNeed lets a pin or rollback know that the program refuses a version without a field of the struct.
+func (l *layout) noteNeed(field string, what need) {
+	w := l.watch
+	if w == nil {
+		return
+	}
+	line := lines.Format("reads", l.name, l.prefix+field, "exact", string(what))
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if !w.needs[line] && w.agent != nil {
+		w.agent.send(line)
+	}
+	w.needs[line] = true
+}
+
 // connect sends all names to an agent, unless it has them.
 func (w *fieldWatch) connect(agent *connection) {
 	w.mutex.Lock()
@@ -86,6 +113,9 @@ func (w *fieldWatch) connect(agent *connection) {
 	if w.agent != agent {
 		w.agent = agent
 		for _, line := range w.named {
+			agent.send(line)
+		}
+		for line := range w.needs {
 			agent.send(line)
 		}
 	}
@@ -163,8 +193,7 @@ func (t *Table) lacksValues(path []member) bool {
 			return hasValue(v, path[1:])
 		}
 		hasStruct = true
-		// A number that cannot be null has its default if nobody has written it.
-		return !v.IsNull() && (field.typ.isPointer() || field.conditions != nil || v.bits != field.defaultBits)
+		return !v.IsNull()
 	}
 	root := &valueType{kind: kindStruct, layout: t.layout}
 	for record := range t.All() {

@@ -72,3 +72,30 @@ func TestAnotherKeyIsRefusedAlsoByTheNextAgent(t *testing.T) {
 	})
 	equal(t, consumer.State().Version(), 2)
 }
+
+func TestANumberThatNobodyWroteIsNull(t *testing.T) {
+	type optional struct {
+		Stock *int
+		IsNew *bool
+	}
+	for _, isPacked := range []bool{false, true} {
+		h := newHistory(t)
+		h.publish(`{"id":1,"stock":0,"isNew":false}`+"\n"+`{"id":2,"stock":7,"isNew":true}`,
+			h.schema("stock @1 :Int32; isNew @2 :Bool;"))
+		consumer := h.open(hollowcast.Packed(isPacked))
+		before := consumer.State()
+		equal(t, item(before, 1).Field("stock").IsNull(), false)
+
+		h.run("publish", "--upsert", "Item="+h.file("new.jsonl", `{"id":3}`), "--allow-missing")
+		state := refreshed(t, consumer)
+		for id, expected := range map[int]string{2: `{"Stock":7,"IsNew":true}`, 3: `{"Stock":null,"IsNew":null}`} {
+			var found optional
+			equal(t, item(state, id).Decode(&found), nil)
+			equal(t, asJSON(t, found), expected)
+		}
+		equal(t, item(state, 3).String(), `{"id":3}`)
+		contains(t, item(state, 3).Decode(&struct{ Stock int }{}), "Item.stock has a null")
+		// The state from before the upsert keeps its 0.
+		equal(t, item(before, 1).Field("stock").IsNull(), false)
+	}
+}

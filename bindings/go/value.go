@@ -52,6 +52,7 @@ func (v Value) kind() kind {
 }
 
 // IsNull tells whether there is no value: the field is unknown, empty, or a member of a union that is not set.
+// In a field that the version does not populate, 0 or another default is null too.
 func (v Value) IsNull() bool { return v.kind() == kindUnknown || v.isDefault }
 
 // Bool returns a Bool.

@@ -2,8 +2,8 @@ package hollowcast
 
 import (
 	"fmt"
-	"log/slog"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -40,6 +40,9 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 		tags: map[string]string{}, tables: map[string]*Table{}, indexes: map[string]*Index{}, files: map[string]*mapping{},
 		intervals: map[string]*Intervals{},
 	}
+	if at := slices.IndexFunc(view, func(line lines.Line) bool { return line[0] == "unfilled" }); at >= 0 {
+		v.state.unfilled = texts(view[at].From(1))
+	}
 	for _, line := range view[1:] {
 		switch line[0] {
 		case "folder":
@@ -50,17 +53,15 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 			err = v.file(line.Text(1), int(line.Number(2)))
 		case "tag":
 			v.state.tags[line.Text(1)] = line.Text(2)
-		case "unfilled":
-			v.state.unfilled = texts(line.From(1))
 		case "reads-unfilled":
 			v.state.readsUnfilled = texts(line.From(2))
 		case "folding":
 			v.folding = v.bytes(line.Word(1))[:8*line.Number(2)]
 		case "schema":
-			if v.before != nil && v.before.schema.hash == line.Word(1) {
+			if v.before != nil && v.before.schema.hash == line.Word(1) && slices.Equal(v.before.unfilled, v.state.unfilled) {
 				v.state.schema = v.before.schema
 			} else {
-				v.state.schema, err = parseSchema(line.Word(1), view, v.fields)
+				v.state.schema, err = parseSchema(line.Word(1), view, setOf(v.state.unfilled), v.fields)
 			}
 		default:
 			v.tableLine(line)
@@ -124,8 +125,6 @@ func (v *viewReader) tableLine(line lines.Line) {
 			field.label = label
 		}
 		v.index.fields = append(v.index.fields, field)
-	case "warning":
-		v.warning(line.Text(1))
 	case "run":
 		v.beginRun(line, line.From(4))
 	case "cells":
@@ -146,17 +145,6 @@ func (v *viewReader) beginRun(line lines.Line, parts []string) {
 	}
 	v.index.runs = append(v.index.runs, added)
 	v.run = &v.index.runs[len(v.index.runs)-1]
-}
-
-// warning logs what the agent says about an index of intervals, unless it has said so for the last version.
-func (v *viewReader) warning(text string) {
-	name := v.index.name
-	if index := v.state.intervals[name]; index != nil {
-		index.warning = text
-		if v.before == nil || v.before.intervals[name] == nil || v.before.intervals[name].warning != text {
-			slog.Warn("hollowcast: " + text)
-		}
-	}
 }
 
 func (v *viewReader) beginTable(line lines.Line) {

@@ -61,7 +61,7 @@ func TestAReaderListsEachLostFieldThatItReads(t *testing.T) {
 	}
 	type after struct{ Count int }
 	dataset := hollowcasttest.New(t).Produce(holding(before{7, 5, 8, 1, "19.50"}))
-	consumer := dataset.Open(hollowcast.Require("Holder", map[string]string{"Value.Stock": "Int64?", "Value.Count": "Int64"}))
+	consumer := dataset.Open(hollowcast.RequireStruct[holder[struct{ Stock, Count *int }]]("Holder"))
 	needing := dataset.Open(hollowcast.RequireStruct[holder[struct{ Stock int }]]("Holder"), hollowcast.OnFailure(func(error) {}))
 	for count := range 2 {
 		dataset.Produce(holding(after{count}))
@@ -71,7 +71,6 @@ func TestAReaderListsEachLostFieldThatItReads(t *testing.T) {
 	record, _ := consumer.State().Table("Holder").Get(1)
 	hollowcast.NewField("Size").Of(record.Field("Value").Record())
 	equal(t, consumer.Status().UnfilledFields.String(), "Holder.Before.Cost, Holder.Before.Size, Holder.Before.Stock")
-	// The stock cannot be null, so this consumer would have read 0.
 	fails(t, needing.Refresh(t.Context()), hollowcast.ErrInvalid, "does not populate Holder.Before.Stock")
 }
 

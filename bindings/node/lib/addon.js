@@ -13,7 +13,7 @@ const { errorOf } = require("./error.js");
  * @property {string[]} unfilledFields
  * @property {number} bytes
  * @property {{name: string, size: number, struct: number, key: string[], part: Part | null}[]} tables
- * @property {{name: string, type: string, fields: string[], warning?: string | null, rangeWarnings?: (string | null)[]}[]} indexes
+ * @property {{name: string, type: string, fields: string[]}[]} indexes
  * @property {string} schema the JSON of the fields of each struct and group
  *
  * @typedef {{index: number, count: number}} Part

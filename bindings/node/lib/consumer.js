@@ -7,8 +7,7 @@ const { HollowcastError, errorOf, textOf } = require("./error.js");
 const { Held, collect } = require("./held.js");
 const { pinRequest, positionRequest, refreshRequest, settingsOf } = require("./options.js");
 const { Requests, keepAlive } = require("./requests.js");
-const { checkPopulated, checkShape, fieldNames, nameOf } = require("./shape.js");
-const { forwardWarning } = require("./search.js");
+const { checkPopulated, checkShape, fieldNames, nameOf, needsOf } = require("./shape.js");
 const { State } = require("./state.js");
 const { Field } = require("./table.js");
 
@@ -38,7 +37,7 @@ class Consumer extends EventEmitter {
   static {
     onEvent((event) => {
       if (event.kind === "shortage") return void collect().finally(addon.collected);
-      if (event.kind === "warning") return forwardWarning(event.message);
+      if (event.kind === "warning") return process.emitWarning(event.message, "HollowcastWarning");
       const consumer = consumers.get(event.consumer);
       if (consumer !== undefined) consumer.#receive(event);
       else if (event.kind === "test") void answer(event, [], () => true);
@@ -56,10 +55,11 @@ class Consumer extends EventEmitter {
     consumer.#accept = options.accept;
     const hasTests = consumer.#shapes.length > 0 || options.accept !== undefined;
     const namedFields = consumer.#shapes.map((shape) => [shape.name, fieldNames(shape)]);
+    const needs = consumer.#shapes.flatMap(needsOf);
     consumers.set(consumer.#handle, consumer);
     if (options.leaveOnSignal) leaveOnSignal();
     try {
-      await consumer.#requests.send({ do: "open", ...settings, hasTests, namedFields }, options.signal);
+      await consumer.#requests.send({ do: "open", ...settings, hasTests, namedFields, needs }, options.signal);
     } catch (error) {
       // The signal may have come just after the start.
       await consumer.#requests.send({ do: "close" }).catch(() => {});

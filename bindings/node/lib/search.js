@@ -9,24 +9,6 @@ const { isReverse } = require("./options.js");
 const { Selections } = require("./selections.js");
 const { Table } = require("./table.js");
 
-/** @type {Set<string>} Each version has new indexes, with the same warnings. */
-const warned = new Set();
-
-/**
- * The library logs the same warning, but a short program ends before that one arrives.
- * @param {string | null | undefined} warning
- */
-function warnOnce(warning) {
-  if (!warning || warned.has(warning)) return;
-  warned.add(warning);
-  process.emitWarning(warning, "HollowcastWarning");
-}
-
-/** @param {string} warning one of the library, which a search may have emitted already */
-function forwardWarning(warning) {
-  if (!warned.has(warning)) process.emitWarning(warning, "HollowcastWarning");
-}
-
 class Index {
   #held;
   #position;
@@ -44,8 +26,7 @@ class Index {
    */
   constructor(held, position, table) {
     const { indexes, tables } = held.description;
-    const { type, fields, warning } = indexes[position];
-    warnOnce(warning);
+    const { type, fields } = indexes[position];
     const [{ struct }] = tables.filter((table) => table.name === type);
     this.type = type;
     this.#held = held;
@@ -107,8 +88,6 @@ class Index {
    * @param {import("../index.js").ScanOptions} [options]
    */
   range(from = [], to = [], options = undefined) {
-    const values = Math.max(Array.isArray(from) ? from.length : 1, Array.isArray(to) ? to.length : 1);
-    warnOnce(this.#held.description.indexes[this.#position].rangeWarnings?.[values - 1]);
     return this.#search("range", isReverse(options), this.#storeBound(from), this.#storeBound(to));
   }
 
@@ -123,4 +102,4 @@ class Index {
   }
 }
 
-module.exports = { Index, forwardWarning };
+module.exports = { Index };

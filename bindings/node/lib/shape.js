@@ -111,6 +111,14 @@ function fieldNames({ fields, optional }) {
 }
 
 /**
+ * Returns the fields without which a consumer that requires the shape refuses a version, as the addon takes them.
+ * @param {Shape} shape
+ */
+function needsOf({ name, fields = {}, complete }) {
+  return Object.keys(fields).map((field) => [name, field, complete ? "present" : "needed"]);
+}
+
+/**
  * Returns the name of a type or an index, which is given by itself or by its declaration.
  * @param {string | {name: string}} named
  */
@@ -120,4 +128,4 @@ function nameOf(named) {
   return name;
 }
 
-module.exports = { checkPopulated, checkShape, fieldNames, nameOf };
+module.exports = { checkPopulated, checkShape, fieldNames, nameOf, needsOf };

@@ -191,7 +191,6 @@ class Table {
   static lacksValues(table, name) {
     const { unfilledFields } = table.#state;
     const path = table.#path(name);
-    const last = path[path.length - 1];
     // The list has the names of structs, which the addon does not describe. A nested struct has that of its type.
     let [struct, isListed] = [table.name, false];
     for (const member of path) {
@@ -200,19 +199,16 @@ class Table {
       struct = member.type === "group" ? listed : member.type.replace(/^(List\()*|\)*$/g, "");
     }
     if (!isListed || table.size === 0) return false;
-    // A number that cannot be null is 0 if nobody has written it.
-    const isValue = (/** @type {unknown} */ value) =>
-      last.isOptional || last.isInUnion || (value !== 0 && value !== false);
     let probed = 0;
     for (const record of table.select(path[0].name)) {
-      if ([visit(record, path, isValue)].flat(Infinity).includes(true)) return false;
+      if ([visit(record, path, () => true)].flat(Infinity).includes(true)) return false;
       if (++probed === MOST_PROBED_RECORDS) break;
     }
     return true;
   }
 
   /**
-   * Notes that the program reads these fields, so that it is warned if a version does not fill them.
+   * Notes that the program reads these fields, so that its status lists those that a version does not fill.
    * @param {Table} table
    * @param {string[]} names
    */

@@ -52,23 +52,6 @@ test("intervals take dates and large integers, and name mistakes", async (t) => 
   }
 });
 
-test("a range over times in plain texts warns once", async (t) => {
-  const dataset = new Dataset(t);
-  await dataset.command("publish", dataset.file("1.csv", "id,from,to\n1,8:00,12:00\n"), "--type=Shift", "--key=id");
-  const indexes = ["interval", "sorted"].map((kind) => ({ name: kind, kind, type: "Shift", fields: ["from", "to"] }));
-  const consumer = await dataset.open({ indexes });
-  const { state } = consumer;
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  for (const time of ["9:00", "10:00"]) {
-    state.index("interval").get(time);
-    state.index("sorted").range(time);
-  }
-  // The warnings of the library arrive before this result.
-  await consumer.refresh();
-  const advice = mock.calls.map((call) => call.arguments[0].split("publish with ")[1]);
-  assert.deepEqual(advice, ["--column from=time --column to=time", "--column from=time"]);
-});
-
 for (const page of ["../../docs/indexes.md", "README.md"]) {
   test(`the lookups in ${page} print what their comments say`, async (t) => {
     const { folder, stateDirectory } = new Dataset(t);

@@ -16,10 +16,6 @@ async function grown(t) {
 
 test("shapes, fields and indexes name what a rollback leaves unfilled", async (t) => {
   const { dataset } = await grown(t);
-  const warnings = [];
-  const listener = ({ message }) => message.includes("does not populate") && warnings.push(message);
-  process.on("warning", listener);
-  t.after(() => process.off("warning", listener));
   const consumer = await dataset.open({
     require: [{ name: "Item", optional: { quota: "Int64" } }],
     indexes: [{ name: "rank", type: "Item", fields: ["rank"] }],
@@ -33,9 +29,7 @@ test("shapes, fields and indexes name what a rollback leaves unfilled", async (t
   assert.deepEqual([consumer.status().unfilledFields, state.unfilledFields], [named, [...named, "Item.title"]]);
   assert.match(metricsText(consumer), /^hollowcast_dataset_unfilled_fields{.*} 4$/m);
   consumer.field("Item", "title");
-  await until("two warnings", () => warnings.length === 2);
-  assert.match(warnings[0], /version 3 does not populate Item.Size.cm, Item.quota, Item.rank, Item.size,/);
-  assert.match(warnings[1], /version 3 does not populate Item.title,/);
+  await until("the title in the status", () => consumer.status().unfilledFields.includes("Item.title"));
   await consumer.pin(2);
   assert.deepEqual(consumer.status().unfilledFields, []);
 });

@@ -31,6 +31,11 @@ final class ClassReader {
         return new ClassReader(converters, likeHollow, fieldWatch, Set.copyOf(names));
     }
 
+    /** Tells whether the version lists a name such as {@code Item.price} as unfilled. */
+    boolean isUnfilled(String name) {
+        return unfilled.contains(name);
+    }
+
     /** Tells whether the version does not populate a field, or a struct around it. */
     boolean isUnfilled(Slot slot) {
         Slot outer = slot.outer();

@@ -33,11 +33,11 @@ final class Columns {
 
     /** All that decides the stored values of a field. It stays the same when a schema grows. */
     private record Place(Place outer, Kind kind, int width, int offset, long defaultBits, ByteBuffer defaultMessage,
-            String conditions, boolean isHashed) {
+            String conditions, boolean hidesNull, boolean isHashed) {
         static Place of(Slot slot, boolean isHashed) {
             return slot == null ? null : new Place(of(slot.outer(), false), slot.type().kind(), slot.type().width(),
                     slot.offset(), slot.defaultBits(), slot.defaultMessage(), Arrays.toString(slot.conditions()),
-                    isHashed);
+                    slot.hidesNull(), isHashed);
         }
     }
 

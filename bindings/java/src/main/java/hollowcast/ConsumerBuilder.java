@@ -206,11 +206,11 @@ public final class ConsumerBuilder {
      *
      * @param fields dotted names with types as {@code hollowcast publish} prints them or its {@code --column} takes
      *     them: {@code Int64}, {@code List(Text)}, {@code timestamp}, {@code decimal(9,2)}. A field with a logical type
-     *     also has its stored type. A {@code ?} at the end allows a version that does not populate the field.
+     *     also has its stored type. A {@code ?} does not count.
      */
     public ConsumerBuilder require(String type, Map<String, String> fields) {
         var sorted = new TreeMap<>(fields);
-        return accept((old, next) -> {
+        return accept((Requirement) (old, next) -> {
             Table table = next.table(type);
             sorted.forEach((name, expected) -> {
                 Slot slot = table.layout.get(name);
@@ -219,9 +219,8 @@ public final class ConsumerBuilder {
                     String found = (slot.type().name() + " " + slot.label()).strip();
                     throw new IllegalArgumentException(
                             type + "." + name + " is " + found + ", but the program expects " + expected);
-                } else if (!expected.strip().endsWith("?")) {
-                    UnfilledCheck.checkField(table, slot);
                 }
+                UnfilledCheck.checkField(table, slot);
             });
         });
     }

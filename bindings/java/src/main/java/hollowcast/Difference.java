@@ -126,7 +126,7 @@ final class Difference implements Iterable<Change<Struct>> {
         return one == other || !seen.add(List.of(one, other)) || one.slots.stream().allMatch(slot -> {
             Slot twin = other.namesake(slot);
             return twin != null && twin.offset() == slot.offset() && twin.defaultBits() == slot.defaultBits()
-                    && Arrays.equals(twin.conditions(), slot.conditions())
+                    && Arrays.equals(twin.conditions(), slot.conditions()) && twin.hidesNull() == slot.hidesNull()
                     && readsAlike(slot.type(), twin.type(), seen);
         });
     }

@@ -158,6 +158,11 @@ public final class Expectation implements Consumer.Check {
                 List<String> expected = line.from(3).stream().map(Line::decode).toList();
                 require(key.equals(expected), "the key of " + table.name(), key, expected);
                 struct(line.word(2), table.layout);
+                for (Line field : structs.get(line.word(2))) {
+                    if (!field.word(3).equals("optional") && !field.word(7).equals("unfilled")) {
+                        table.layout.reader.fieldWatch.noteNeed(table.layout.get(field.text(1)), false);
+                    }
+                }
             }
             return has;
         }

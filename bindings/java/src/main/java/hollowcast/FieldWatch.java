@@ -1,7 +1,5 @@
 package hollowcast;
 
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -9,23 +7,22 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 
 /**
- * Tells the agent which fields the program names, and keeps those of them that a version does not fill. It logs the
- * ones that cannot be null, because they read as their default. Threads share it.
+ * Tells the agent which fields the program names, and keeps those of them that a version does not fill.
+ * Threads share it.
  *
- * <p>The agent decides which these are. The watch compares names itself only when a name is new, so that the warning
- * comes before the value.
+ * <p>The agent decides which these are. The watch compares names itself only when a name is new, so that the status
+ * has the field as soon as it is read.
  */
 final class FieldWatch {
     /** Has the line {@code reads} for each name such as {@code Item.price}. */
     private final Map<String, String> named = new HashMap<>();
+    /** Has a further line for each field without which the program refuses a version, and for each reason. */
+    private final Set<String> needs = new HashSet<>();
     private final SortedSet<String> unfilled = new TreeSet<>();
     /** All fields that the version does not fill. */
     private Set<String> listed = Set.of();
-    /** Those of them that read as a default instead of null. */
-    private Set<String> defaulted = Set.of();
     /** Gets the lines. It is null until the first view. */
     private Connection agent;
     /** The version of the state, to which the sets belong. */
@@ -43,18 +40,36 @@ final class FieldWatch {
     }
 
     /** Notes that the program reads a field of a struct, which may lack it. The spelling is exact or similar. */
-    void name(String struct, String field, String spelling) {
+    synchronized void name(String struct, String field, String spelling) {
         String name = struct + "." + field;
-        change(() -> {
-            if (named.containsKey(name)) {
-                return List.of();
-            }
-            named.put(name, Line.format("reads", struct, field, spelling));
-            if (agent != null) {
-                agent.send(named.get(name));
-            }
-            return listed.contains(name) ? List.of(name) : List.of();
-        });
+        if (named.containsKey(name)) {
+            return;
+        }
+        named.put(name, Line.format("reads", struct, field, spelling));
+        if (agent != null) {
+            agent.send(named.get(name));
+        }
+        if (listed.contains(name)) {
+            unfilled.add(name);
+        }
+    }
+
+    /**
+     * Lets a pin or rollback know that the program refuses a version without a field, or without those around it.
+     *
+     * @param needsValues whether it also refuses a version that does not populate the field
+     */
+    synchronized void noteNeed(Slot slot, boolean needsValues) {
+        Slot outer = slot.outer();
+        if (outer != null) {
+            noteNeed(outer, needsValues);
+        }
+        String line = Line.format("reads", (outer == null ? slot.owner() : outer.type().layout()).name,
+                slot.name().substring(outer == null ? 0 : outer.name().length() + 1), "exact",
+                needsValues ? "needed" : "present");
+        if (needs.add(line) && agent != null) {
+            agent.send(line);
+        }
     }
 
     /** Sends all names to an agent, unless it has them. */
@@ -62,43 +77,29 @@ final class FieldWatch {
         if (agent != next) {
             agent = next;
             named.values().forEach(next::send);
+            needs.forEach(next::send);
         }
     }
 
     /** Takes the state that the program is about to see. */
-    void show(State state, boolean isSame) {
-        change(() -> {
-            version = state.version();
-            listed = new HashSet<>(state.unfilledFields());
-            defaulted = listed.isEmpty() ? Set.of() : state.schema.unfilledWithDefaults();
-            if (!isSame) {
-                unfilled.retainAll(new HashSet<>(state.readsUnfilled));
-            }
-            return state.readsUnfilled;
-        });
+    synchronized void show(State state, boolean isSame) {
+        version = state.version();
+        listed = new HashSet<>(state.unfilledFields());
+        if (!isSame) {
+            unfilled.clear();
+        }
+        unfilled.addAll(state.readsUnfilled);
     }
 
     /** Takes a line {@code reads-unfilled}. */
-    void add(Line line) {
-        change(() -> line.number(1) == version ? line.textsFrom(2) : List.of());
+    synchronized void add(Line line) {
+        if (line.number(1) == version) {
+            unfilled.addAll(line.textsFrom(2));
+        }
     }
 
     /** Returns the named fields that the shown version does not fill. */
     synchronized List<String> names() {
         return List.copyOf(unfilled);
-    }
-
-    /** Adds the fields that are found under the lock. It logs after that, since a handler may ask for the status. */
-    private void change(Supplier<Collection<String>> find) {
-        var causes = new ArrayList<String>();
-        synchronized (this) {
-            for (String name : find.get()) {
-                if (unfilled.add(name) && defaulted.contains(name)) {
-                    causes.add("the producer of version " + version + " no longer writes " + name);
-                }
-            }
-        }
-        causes.forEach(cause -> Warnings.log(cause + ", so this program reads it as 0 or another default;"
-                + " stop reading the field, or restore it in the producer"));
     }
 }

@@ -268,7 +268,11 @@ final class Follower {
         }
         boolean isSame = old != null && old.content.equals(view.get(0).word(3));
         if (refusal == null && !isSame && !view.get(0).word(4).equals("known")) {
-            refusal = check(old, next);
+            refusal = check(options.checks, old, next);
+        } else if (refusal == null && old == null) {
+            // An earlier run has accepted this version, but the agent has yet to learn what the program needs.
+            check(options.checks.stream().filter(each -> each instanceof Requirement || each instanceof Expectation)
+                    .toList(), null, next);
         }
         if (refusal != null) {
             agent.send(Line.format("refuse", Line.shortened(refusal)));
@@ -291,10 +295,10 @@ final class Follower {
     }
 
     /** Returns why the program refuses a state, or null. */
-    private String check(State old, State next) {
+    private String check(List<Consumer.Check> checks, State old, State next) {
         boolean isSuccessor = old != null && old.dataset.equals(next.dataset) && old.version() < next.version();
         try {
-            for (Consumer.Check check : options.checks) {
+            for (Consumer.Check check : checks) {
                 check.check(isSuccessor ? old : null, next);
             }
             return null;

@@ -32,7 +32,7 @@ public final class Index {
     private final CellRun[] cellRuns;
 
     /** An indexed field, with its name for errors. {@code folding} is null unless letter case is ignored. */
-    record Column(String name, ValueType type, String label, IntBuffer folding, String warning, Converters converters) {
+    record Column(String name, ValueType type, String label, IntBuffer folding, Converters converters) {
         Object stored(Object value) {
             return KeyValues.stored(value, name, type, converters);
         }

@@ -27,26 +27,20 @@ final class Planner {
     final Map<ObjectPlan, Table> referenced = new LinkedHashMap<>();
     /** Explains each field that cannot be null, and that the version does not populate. */
     final Set<String> unfilledNeeds = new LinkedHashSet<>();
+    /** The stored fields that the class of each plan cannot do without. */
+    final Map<ObjectPlan, Set<Slot>> needs = new HashMap<>();
     private final ClassReader reader;
     /** Is null if references are not followed. */
     private final State state;
     private final Map<List<Object>, ObjectPlan> plans = new HashMap<>();
     private final KotlinFields kotlin;
     private boolean likeHollow;
-    private boolean takesDefaults = true;
 
     Planner(ClassReader reader, State state) {
         this.reader = reader;
         this.state = state;
         kotlin = new KotlinFields(reader.warnings, reader.converters);
         likeHollow = reader.likeHollow;
-    }
-
-    /** Returns a planner whose plans fail where a needed field that is unfilled has only its schema's default. */
-    static Planner withoutDefaults(ClassReader reader, State state) {
-        var planner = new Planner(reader, state);
-        planner.takesDefaults = false;
-        return planner;
     }
 
     ObjectPlan object(JavaType type, Layout layout, String place) {
@@ -80,15 +74,16 @@ final class Planner {
 
     private void bind(ObjectPlan plan, Property property, Slot slot, String field) {
         Reading reading = property(property, slot, slot.type(), field);
-        ValuePlan value = ValuePlan.of(slot, slot.type(), reading);
+        if (ObjectPlan.nullable(property) != null && reading.absent() == null && !plan.hasInitialValue(property)) {
+            needs.computeIfAbsent(plan, absent -> new HashSet<>()).add(slot);
+        }
         if (reader.isUnfilled(slot) && plan.hasInitialValue(property)) {
-            value = ValuePlan.withoutDefault(slot, reading.then(Reading.UNCHANGED, ObjectPlan.INITIAL_VALUE));
+            reading = reading.then(Reading.UNCHANGED, ObjectPlan.INITIAL_VALUE);
         } else if (reader.isUnfilled(slot) && ObjectPlan.nullable(property) != null && reading.absent() == null) {
             unfilledNeeds.add(field + " cannot be null, but the version does not populate " + slot + ", so "
                     + remedy(plan, property));
-            value = takesDefaults ? value : ValuePlan.withoutDefault(slot, reading);
         }
-        plan.bind(property, value);
+        plan.bind(property, ValuePlan.of(slot, slot.type(), reading));
     }
 
     /** A version from before a field was added lacks it. The field then keeps its initial value, or is null. */

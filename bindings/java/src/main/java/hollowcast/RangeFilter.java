@@ -88,7 +88,7 @@ record RangeFilter(Slot slot, long first, long last) implements Filter {
         if (column != null) {
             return Sieve.ofCodes(column, codesBefore(column, rank -> rank >= first) + 1,
                     codesBefore(column, rank -> rank > last));
-        } else if (section == null && slot.outer() == null) {
+        } else if (section == null && slot.outer() == null && !slot.hidesNull()) {
             return (firstRow, rows) -> keepPlain(part, firstRow, rows);
         }
         return Sieve.ofRecords(part, record -> {

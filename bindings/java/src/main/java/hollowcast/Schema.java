@@ -7,12 +7,10 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * The enums and structs of a view. States share it for as long as its hash and the unfilled fields stay the same,
- * because the plans for classes depend on both.
+ * because the slots and the plans for classes depend on both.
  */
 final class Schema {
     final String hash;
@@ -39,13 +37,6 @@ final class Schema {
         return layouts.computeIfAbsent(name, absent -> new Layout(name, reader));
     }
 
-    /** Returns the names of the unfilled fields that read as their default, and not as null. */
-    Set<String> unfilledWithDefaults() {
-        return layouts.values().stream().flatMap(layout -> layout.slots.stream())
-                .filter(slot -> reader.isUnfilled(slot) && (!slot.canBeNull() || slot.defaultMessage() != null))
-                .map(Slot::toString).collect(Collectors.toSet());
-    }
-
     ValueType type(String word, String label, String collection) {
         int open = word.indexOf('(');
         String inner = open < 0 ? "" : word.substring(open + 1, word.length() - 1);
@@ -63,8 +54,9 @@ final class Schema {
         List<String> steps = Arrays.stream(line.word(1).split("\\.")).map(Line::decode).toList();
         int[] conditions = line.text(5).isEmpty()
                 ? null : Arrays.stream(line.text(5).split("[,=]")).mapToInt(Integer::parseInt).toArray();
+        boolean isUnfilled = reader.isUnfilled(owner.name + "." + String.join(".", steps));
         ByteBuffer defaultMessage = null;
-        if (type.isPointer() && !line.text(4).isEmpty()) {
+        if (type.isPointer() && !isUnfilled && !line.text(4).isEmpty()) {
             byte[] bytes = HexFormat.of().parseHex(line.word(4));
             // It has the class of a mapping, so that the JIT compiler sees one kind of buffer.
             defaultMessage = ByteBuffer.allocateDirect(bytes.length).put(0, bytes).asReadOnlyBuffer()
@@ -73,6 +65,6 @@ final class Schema {
         int offset = line.count(3) * (type.isPointer() ? 1 : type.width());
         long defaultBits = type.width() == 0 ? 0 : line.number(4);
         return new Slot(owner, owner.numberOf(steps), null, steps, type, offset, defaultBits, defaultMessage,
-                conditions, line.text(6), line.text(8));
+                conditions, isUnfilled && type.width() > 0 && conditions == null, line.text(6), line.text(8));
     }
 }

@@ -14,15 +14,17 @@ import java.util.stream.Stream;
  * @param offset counts bits, or pointers for a pointer
  * @param defaultMessage has the value of a null pointer at its root; null if there is none
  * @param conditions pairs of a byte in the data section and the value that it must have; null if there are none
+ * @param hidesNull whether this is an unfilled number, Bool or enum that cannot be null. Its default stands for null
  */
 record Slot(Layout owner, int number, Slot outer, List<String> steps, ValueType type, int offset, long defaultBits,
-        ByteBuffer defaultMessage, int[] conditions, String references, String label) {
+        ByteBuffer defaultMessage, int[] conditions, boolean hidesNull, String references, String label) {
 
     /** Continues the way to this field with a field of the struct that it holds. */
     Slot then(Slot inner) {
         List<String> all = Stream.concat(steps.stream(), inner.steps.stream()).toList();
         return new Slot(owner, owner.numberOf(all), inner.outer == null ? this : then(inner.outer), all, inner.type,
-                inner.offset, inner.defaultBits, inner.defaultMessage, inner.conditions, inner.references, inner.label);
+                inner.offset, inner.defaultBits, inner.defaultMessage, inner.conditions, inner.hidesNull,
+                inner.references, inner.label);
     }
 
     /** Tells for each data word, up to the last that is needed, whether one of some fields depends on it. */
@@ -48,12 +50,7 @@ record Slot(Layout owner, int number, Slot outer, List<String> steps, ValueType 
                 return false;
             }
         }
-        return true;
-    }
-
-    /** Tells whether a row can store that the field has no value. Any other field then reads as its default. */
-    boolean canBeNull() {
-        return type.isPointer() || conditions != null;
+        return !hidesNull || type.truncate(words[offset >>> 6] >>> offset) != 0;
     }
 
     /** Returns a value that is no pointer from the data words of its struct. */

@@ -15,6 +15,7 @@ import java.util.NoSuchElementException;
  * <p>A dotted name such as {@code address.city} leads into a group or a nested struct. An unknown name, or a method
  * that does not fit the type of the field, throws {@link IllegalArgumentException}. For null, the methods that return a
  * primitive throw {@link NoSuchElementException}; the others return null, or the default that the schema declares.
+ * In a field that the version does not populate, 0 or another default is null.
  *
  * <table>
  * <caption>The classes of values</caption>
@@ -272,7 +273,7 @@ public final class Struct {
     }
 
     private long numberInRow(Slot slot) {
-        if (packed == null && slot.outer() == null && slot.conditions() == null) {
+        if (packed == null && slot.outer() == null && slot.conditions() == null && !slot.hidesNull()) {
             return slot.type().truncate(plainWord(file, at, shape, slot.offset()) ^ slot.defaultBits());
         } else if (packed != null && slot.outer() == null && slot.conditions() != null
                 && slot.conditions().length == 2) {
@@ -424,6 +425,9 @@ public final class Struct {
             return unpacker().holder(slot, layout);
         }
         Struct holder = slot.outer() == null ? this : get(slot.outer(), Struct.class);
+        if (slot.hidesNull()) {
+            return holder != null && holder.bits(slot) != slot.type().truncate(slot.defaultBits()) ? holder : null;
+        }
         int[] conditions = slot.conditions();
         return conditions == null || holder != null && holder.meets(conditions) ? holder : null;
     }

@@ -1,6 +1,7 @@
 package hollowcast;
 
 import java.util.Iterator;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -8,21 +9,18 @@ import java.util.function.Predicate;
  *
  * <p>Only the schema and the list of unfilled fields lead to a refusal, never a null in a populated field. But a listed
  * field can be harmless: after an upsert, the older records still have it, and a nested struct around it may be null.
- * So the check accepts the version as soon as one record has all that the class needs. In an unfilled field that cannot
- * be null, the default is no value.
+ * So the check accepts the version as soon as one record has all that the class needs.
  */
-record UnfilledCheck(Class<?> type) implements Consumer.Check {
+record UnfilledCheck(Class<?> type) implements Requirement {
     /** Bounds the time of a refusal, in which each attempt throws. */
     private static final int MAX_ATTEMPTS = 10_000;
 
     @Override
     public void check(State old, State next) {
-        if (next.unfilledFields().isEmpty()) {
-            return;
-        }
         Table table = next.table(State.typeName(type));
-        Planner planner = Planner.withoutDefaults(table.layout.reader, next);
+        var planner = new Planner(table.layout.reader, next);
         ObjectPlan plan = planner.object(JavaType.of(type), table.layout, type.getName());
+        planner.needs.getOrDefault(plan, Set.of()).forEach(slot -> table.layout.reader.fieldWatch.noteNeed(slot, true));
         if (!planner.unfilledNeeds.isEmpty() && failsForAll(table, record -> canRead(next, plan, record))) {
             throw new IllegalArgumentException("no record of " + table.name() + " can be read: "
                     + String.join("; ", planner.unfilledNeeds));
@@ -31,9 +29,10 @@ record UnfilledCheck(Class<?> type) implements Consumer.Check {
 
     /** Does the same for a field that the program reads by its name. */
     static void checkField(Table table, Slot slot) {
-        if (table.layout.reader.isUnfilled(slot) && failsForAll(table, record -> hasValue(record, slot))) {
+        table.layout.reader.fieldWatch.noteNeed(slot, true);
+        if (table.layout.reader.isUnfilled(slot) && failsForAll(table, record -> !record.isNull(slot))) {
             throw new IllegalArgumentException("the version does not populate " + slot
-                    + "; if the program can do without it, end its type in require with ?");
+                    + "; restore it in the producer, or leave it out of require");
         }
     }
 
@@ -45,11 +44,6 @@ record UnfilledCheck(Class<?> type) implements Consumer.Check {
             }
         }
         return table.size() > 0;
-    }
-
-    private static boolean hasValue(Struct record, Slot slot) {
-        return !record.isNull(slot)
-                && (slot.canBeNull() || record.holder(slot).bits(slot) != slot.type().truncate(slot.defaultBits()));
     }
 
     private static boolean canRead(State state, ObjectPlan plan, Struct record) {

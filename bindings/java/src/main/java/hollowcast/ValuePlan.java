@@ -8,26 +8,15 @@ import java.nio.ByteBuffer;
  *
  * @param type that of the slot, or of its elements
  * @param element the plan for the elements in the step LIST; otherwise null
- * @param takesDefault whether a null pointer stands for the default that the schema gives the slot
  */
-record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePlan element, boolean takesDefault) {
-    /**
-     * GENERAL is the slow step, which can read any value. UNLESS_DEFAULT is the same for an unfilled number that cannot
-     * be null, and takes its default for null. The others are shortcuts for common values.
-     */
-    enum Step { LONG, INT, DOUBLE, BOOLEAN, TEXT, OBJECT, LIST, UNLESS_DEFAULT, GENERAL }
+record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePlan element) {
+    /** GENERAL is the slow step, which can read any value. The others are shortcuts for common values. */
+    enum Step { LONG, INT, DOUBLE, BOOLEAN, TEXT, OBJECT, LIST, GENERAL }
 
     static ValuePlan of(Slot slot, ValueType type, Reading reading) {
         Step step = stepFor(type, reading);
         return new ValuePlan(step, slot, type, reading,
-                step == Step.LIST ? of(slot, type.element(), reading.element()) : null, type == slot.type());
-    }
-
-    /** Returns the plan of an unfilled field, for which the default of the schema counts as null. */
-    static ValuePlan withoutDefault(Slot slot, Reading reading) {
-        ValuePlan plan = of(slot, slot.type(), reading);
-        return new ValuePlan(slot.canBeNull() ? plan.step : Step.UNLESS_DEFAULT, slot, plan.type, reading, plan.element,
-                false);
+                step == Step.LIST ? of(slot, type.element(), reading.element()) : null);
     }
 
     private static Step stepFor(ValueType type, Reading reading) {
@@ -65,8 +54,6 @@ record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePla
             return reading.finish(type.toDouble(bits), graph);
         } else if (step == Step.BOOLEAN) {
             return reading.finish(bits != 0, graph);
-        } else if (step == Step.UNLESS_DEFAULT && bits == type.truncate(slot.defaultBits())) {
-            return reading.absent();
         }
         return readGeneral(null, bits, graph);
     }
@@ -74,7 +61,7 @@ record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePla
     /** Reads a null pointer, for which the schema may give a field a default. */
     Object readNull(ObjectGraph graph) {
         ByteBuffer message = slot.defaultMessage();
-        long target = message != null && takesDefault ? Values.target(message, 0) : Values.NULL;
+        long target = message != null && type == slot.type() ? Values.target(message, 0) : Values.NULL;
         return target == Values.NULL ? reading.absent() : readGeneral(message, target, graph);
     }
 

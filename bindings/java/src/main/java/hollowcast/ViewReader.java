@@ -131,15 +131,10 @@ final class ViewReader {
 
     private void index(List<Line> lines, Table table, List<Part> parts) {
         var columns = new ArrayList<Index.Column>();
-        for (List<Line> section : sections(lines, "on")) {
-            Line line = section.get(0);
-            String warning = null;
-            for (Line later : section) {
-                warning = later.verb().equals("warning") ? later.text(1) : warning;
-            }
+        for (Line line : lines.stream().filter(each -> each.verb().equals("on")).toList()) {
             ValueType type = schema.type(line.word(2), line.text(3), "");
             columns.add(new Index.Column(table.name() + "." + line.text(1), type, line.text(3),
-                    line.word(4).equals("folded") ? folding : null, warning, table.layout.reader.converters));
+                    line.word(4).equals("folded") ? folding : null, table.layout.reader.converters));
         }
         List<Run> runs = sections(lines, "run").stream().filter(section -> section.get(0).count(3) > 0)
                 .map(section -> run(section, parts)).toList();
@@ -148,7 +143,6 @@ final class ViewReader {
             boolean excludesStart = lines.stream().anyMatch(line -> line.verb().equals(IntervalIndex.EXCLUSIVE_START));
             boolean excludesEnd = lines.get(0).word(3).equals("exclusive");
             intervals.put(name, new IntervalIndex(name, table.name(), columns, excludesStart, excludesEnd, runs));
-            columns.forEach(IndexWarnings::logOnce);
         } else {
             CellRun[] cellRuns = lines.stream().filter(line -> line.verb().equals("cells") && line.count(3) > 0)
                     .map(line -> cellRun(line, table.layout, parts)).toArray(CellRun[]::new);

@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -138,36 +139,28 @@ class EvolutionTest extends Fixture {
     }
 
     @Test
-    void aReaderWarnsOnceOfEachLostFieldThatItReads() {
+    void aNumberThatTheProducerNoLongerWritesIsNull() {
         record Box(int width, int depth) { }
         record Flat(int width) { }
         @PrimaryKey("id")
         record Full(int id, int stock, int size, int unread, Box box) { }
         @PrimaryKey("id")
         record Reduced(int id, Flat box) { }
-        record Item(int id, int stock) { }
+        record Item(int id, Integer stock) { }
+        record Needy(int stock) { }
 
         builder().typeName(Full.class, "Item").build()
                 .runCycle(cycle -> cycle.add(new Full(1, 7, 5, 8, new Box(1, 2))));
-        Consumer consumer = dataset.open(builder -> builder.require("Item", Map.of("box.depth", "Int32?")));
-        Producer producer = builder().typeName(Reduced.class, "Item").allowMissing().build();
-        Logger logger = Logger.getLogger("hollowcast");
-        logger.setFilter(entry -> warnings.add(entry.getMessage()));
-        try {
-            for (int width : List.of(3, 4)) {
-                producer.runCycle(cycle -> cycle.add(new Reduced(1, new Flat(width))));
-                consumer.refresh();
-                assertEquals(new Item(1, 0), consumer.state().table(Item.class).get(1));
-                assertEquals(0, consumer.state().table("Item").get(1).getInt(Field.of("size")));
-            }
-        } finally {
-            logger.setFilter(null);
-        }
-        warnings.removeIf(text -> !text.contains("this program reads"));
-        assertEquals(3, warnings.size(), warnings::toString);
-        contains("Item.size", warnings);
-        contains("Box.depth", warnings);
-        contains("version 2 no longer writes Item.stock", warnings);
+        Consumer consumer = dataset.open(builder -> builder.require(Item.class));
+        builder().typeName(Reduced.class, "Item").allowMissing().build()
+                .runCycle(cycle -> cycle.add(new Reduced(1, new Flat(3))));
+        consumer.refresh();
+        Table items = consumer.state().table("Item");
+        assertEquals(new Item(1, null), consumer.state().table(Item.class).get(1));
+        rejects("Needy.stock: the value is null", () -> consumer.state().table("Item", Needy.class).get(1));
+        contains("Item.size is null", assertThrows(NoSuchElementException.class, () -> items.get(1).getInt("size")));
+        assertEquals(Map.of("id", 1L, "box", Map.of("width", 3L)), items.get(1).toMap());
+        assertEquals(0, items.where("stock", 0).stream().count() + items.where("box.depth", 0).stream().count());
     }
 
     @Test

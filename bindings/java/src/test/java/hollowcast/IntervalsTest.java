@@ -8,10 +8,8 @@ import java.math.BigInteger;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 
 class IntervalsTest extends Fixture {
@@ -127,22 +125,6 @@ class IntervalsTest extends Fixture {
         assertEquals(0, bands.find("EU", 10).stream().count());
         assertNull(bands.get("EU", Double.NaN));
         rejects("needs values for [Band.zone]", () -> bands.get(3));
-    }
-
-    @Test
-    void onlyIntervalsOverPlainTextsWarn() {
-        var logged = new ArrayList<String>();
-        Logger logger = Logger.getLogger("hollowcast");
-        logger.setFilter(entry -> !entry.getMessage().contains("--column to=time") || !logged.add(entry.getMessage()));
-        try {
-            State state = dataset.publish("Shift", "id", "{\"id\": 1, \"from\": \"8:00\", \"to\": \"12:00\"}")
-                    .open(builder -> builder.intervalIndex("hours", "Shift", "from", "to")
-                            .sortedIndex("to", "Shift", "to")).state();
-            assertEquals(1, state.index("to").range(null, "9:00").stream().count());
-            assertEquals(1, logged.size());
-        } finally {
-            logger.setFilter(null);
-        }
     }
 
     @Test

@@ -89,7 +89,8 @@ final class RandomFields {
             Choice field = value(slot.type(), depth + 1);
             // The columns of a scan know the field by its number in the stored layout.
             renamed.add(new Slot(renamed, slot.number(), null, List.of(name), field.renamed, slot.offset(),
-                    slot.defaultBits(), slot.defaultMessage(), slot.conditions(), "", slot.label()), null);
+                    slot.defaultBits(), slot.defaultMessage(), slot.conditions(), slot.hidesNull(), "", slot.label()),
+                    null);
             types.add(random.nextInt(4) == 0 ? JavaType.of(Optional.class, field.declared) : field.declared);
             getters.add(struct -> field.project.apply(((Struct) struct).get(slot, Object.class)));
         }

@@ -101,14 +101,11 @@ class UnfilledTest extends Fixture {
 
     @Test
     void fieldsThatAreRequiredByNameMustBePopulated() throws Exception {
-        Consumer flat = dataset.open(builder -> builder.require("Item", Map.of("rank", "Int64")));
+        Consumer flat = dataset.open(builder -> builder.require("Item", Map.of("rank", "Int64?")));
         Consumer nested = dataset.open(builder -> builder.require("Item", Map.of("size.cm", "Int64")));
-        Consumer lenient = dataset.open(builder -> builder.require("Item", Map.of("rank", "Int64?")));
         run("rollback", "1");
         contains("does not populate Item.rank", assertThrows(HollowcastException.class, flat::refresh));
         contains("does not populate Item.size.cm", assertThrows(HollowcastException.class, nested::refresh));
-        lenient.refresh();
-        assertEquals(3, lenient.state().version());
     }
 
     @Test
