@@ -36,15 +36,12 @@ func (w *warnings) take() []string {
 	return taken
 }
 
-// needsValues is the program that refuses a version which does not populate its fields.
-const needsValues = "Quotas"
-
 var consumers = map[string]*hollowcast.Consumer{}
 
 func perform(ctx context.Context, verb string, words []string) error {
 	switch verb {
 	case "open":
-		return open(ctx, words[0], words[1], words[2], words[3:])
+		return open(ctx, words[0], words[1], words[3:])
 	case "refresh":
 		return consumers[words[0]].Refresh(ctx)
 	case "close":
@@ -56,13 +53,11 @@ func perform(ctx context.Context, verb string, words []string) error {
 	return nil
 }
 
-func open(ctx context.Context, name, url, program string, types []string) error {
+func open(ctx context.Context, name, url string, types []string) error {
 	fields := map[string]string{}
 	for _, word := range types {
 		field, fieldType, _ := strings.Cut(word, "=")
-		if fields[field] = fieldType; program != needsValues {
-			fields[field] += "?"
-		}
+		fields[field] = fieldType
 	}
 	consumer, err := hollowcast.Open(ctx, url,
 		hollowcast.Name(name), hollowcast.Require("Item", fields), hollowcast.Poll(time.Hour))

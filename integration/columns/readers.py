@@ -32,8 +32,6 @@ class Reader:
     def __init__(self, language: str, probe: Probe, program: str) -> None:
         self.probe, self.program, self.fields = probe, program, PROGRAMS[program]
         self.name = f"{program}-{language}".lower()
-        self.needs_values = program == "Quotas" and language in ("Go", "Node.js")
-        self.logs_unfilled = language != "Go"
         self.is_open = False
         self.known: list[str] = []
         """The unfilled fields in its status at the last check, which need no new warning."""
@@ -48,11 +46,8 @@ class Reader:
             self.is_open, self.known = "version" in answer, []
         error, warnings = answer.get("error"), list(answer["warnings"])
         is_behind = not self.is_open or versions(answer["version"]) is not versions(target)
-        must_refuse = self.needs_values and not self.fields.keys() <= versions(target).filled
-        if must_refuse and not is_behind:
-            return [f"follows version {target}, which does not populate its fields"]
-        # Otherwise, only a version with other fields or types may be refused.
-        if is_behind and not must_refuse and versions(target).fits(self.program):
+        # Only a version with other fields or types may be refused.
+        if is_behind and versions(target).fits(self.program):
             return [f"has version {answer.get('version')} instead of {target}: {error}"]
         if not self.is_open:
             return []
@@ -62,8 +57,7 @@ class Reader:
             others = [warning for warning in warnings if "refuses version" not in warning]
             is_silent = is_behind and not error and others == warnings
             silence = [f"stays at version {answer['version']} in silence"] if is_silent else []
-            logged = self.wrong_warnings(answer, others) if self.logs_unfilled else others
-            return silence + self.wrong_status(answer, version) + logged
+            return silence + self.wrong_status(answer, version) + self.wrong_warnings(answer, others)
 
         def look_again() -> list[str]:
             answer.update(self.probe.ask("look", self.name))
@@ -97,9 +91,6 @@ class Reader:
         """Each field that is new in the status gets one warning, and no other field gets any."""
         warned = sorted(last_word(name) for warning in warnings for name in set(DOTTED_NAME.findall(warning)))
         new = sorted(map(last_word, set(answer["unfilled"]) - set(self.known)))
-        if self.name.endswith("-java"):
-            # Java warns only of a field that cannot be null, and so reads as 0.
-            new = [name for name in new if name in warned]
         return [] if warned == new else [f"must warn once of {new}, but logs {warnings}"]
 
     def close(self) -> None:

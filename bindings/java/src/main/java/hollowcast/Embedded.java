@@ -118,7 +118,7 @@ final class Embedded {
                     Process trial = Launcher.start(new ProcessBuilder(copy.toString(), "--version")
                             .redirectOutput(Redirect.DISCARD).redirectError(Redirect.DISCARD));
                     if (trial.onExit().join().exitValue() != 0) {
-                        Launcher.check(copy.toString(), trial);
+                        Launcher.check(copy.toString(), trial, "");
                         throw new IOException(copy + " does not run on this system");
                     }
                 }

@@ -1,5 +1,7 @@
 package hollowcast;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import hollowcast.HollowcastException.Kind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -105,8 +107,11 @@ public final class TestDataset implements AutoCloseable {
                     .redirectErrorStream(true).redirectOutput(output.toFile()));
             try {
                 if (publish.waitFor() != 0) {
-                    Launcher.check(command.get(0), publish);
-                    throw new HollowcastException(Kind.INVALID, "cannot publish: " + Files.readString(output), null);
+                    String said = new String(Files.readAllBytes(output), UTF_8);
+                    if (!said.contains("error: ")) {
+                        Launcher.check(command.get(0), publish, said);
+                    }
+                    throw new HollowcastException(Kind.INVALID, "cannot publish: " + said, null);
                 }
                 published.add(type);
                 hasDeclared |= isDeclared;

@@ -94,8 +94,10 @@ final class Workspace implements Closeable {
             process.getOutputStream().close();
             var outcome = new Outcome(process.waitFor(), Files.readString(output),
                     new String(Files.readAllBytes(errors), UTF_8).replace(folder + "/", "").strip());
-            if (outcome.output().isEmpty() && outcome.errors().lines().noneMatch(line -> line.startsWith("error: "))) {
-                Launcher.check(command.get(0), process);
+            boolean mustAnswer = outcome.status() != 0 || command.stream().anyMatch(it -> it.startsWith("--declare="));
+            boolean isSilent = mustAnswer && outcome.output().isEmpty();
+            if (isSilent && outcome.errors().lines().noneMatch(line -> line.startsWith("error: "))) {
+                Launcher.check(command.get(0), process, outcome.errors());
             }
             return outcome;
         } finally {

@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.function.Executable;
 
 class LauncherTest extends Fixture {
     @PrimaryKey("id")
@@ -17,22 +19,18 @@ class LauncherTest extends Fixture {
 
     @Test
     void aFileThatIsNoProgramSaysWhy() throws Exception {
-        says("cannot run: there is no permission", Files.writeString(folder.resolve("plain"), "#!/bin/sh\n"));
-        says("cannot run: it is a folder", folder);
-        says("interpreter /absent/sh is missing", program("#!/absent/sh\n"));
-        says("cannot run: it ends with status 0 and no output", program(""));
-        says("install hollowcast", folder.resolve("absent"));
+        says("Permission denied", Files.writeString(folder.resolve("plain"), "#!/bin/sh\n"));
+        says("Permission denied", folder);
+        says("it ends with status 0 and no answer", program(""));
+        says("No such file", folder.resolve("absent"));
     }
 
     @Test
     @EnabledOnOs(OS.LINUX)
     void aProgramForAnotherSystemSaysWhy() throws Exception {
         String sound = Files.readString(Path.of("/bin/true"), ISO_8859_1);
-        says("cannot run: its dynamic loader", program(sound.replace("/ld-", "/ld_")));
-        says("cannot run: its dynamic loader", program(sound.replace("/ld-", "/no-")));
-        says("libX.so", program(sound.replace("libc.so", "libX.so")));
-        // Only the header is kept, with a machine for which no emulator is installed.
-        says("cannot run: this system has the architecture", program(sound.substring(0, 18) + "\1\0"));
+        says("No such file", program(sound.replace("/ld-", "/ld_")));
+        says("it ends with status 127", program(sound.replace("libc.so", "libX.so")));
     }
 
     private Path program(String bytes) throws IOException {
@@ -41,10 +39,12 @@ class LauncherTest extends Fixture {
         return path;
     }
 
-    private void says(String part, Path program) {
-        contains(part, assertThrows(HollowcastException.class,
-                () -> Consumer.builder(dataset.url()).agent(program).start()));
-        contains(part, assertThrows(HollowcastException.class, () -> Producer.builder(dataset.url()).program(program)
-                .build().runCycle(cycle -> cycle.add(new Item(1)))));
+    private void says(String reason, Path program) {
+        List<Executable> starts = List.of(() -> Consumer.builder(dataset.url()).agent(program).start(),
+                () -> Producer.builder(dataset.url()).program(program).build().runCycle(all -> all.add(new Item(1))));
+        for (Executable start : starts) {
+            HollowcastException error = assertThrows(HollowcastException.class, start);
+            List.of("cannot run " + program, reason, "HOLLOWCAST_PROGRAM").forEach(part -> contains(part, error));
+        }
     }
 }

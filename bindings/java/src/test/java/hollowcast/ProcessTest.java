@@ -137,7 +137,7 @@ class ProcessTest extends Fixture {
         Path tools = Files.createDirectory(folder.resolve("tools"));
         ProcessBuilder service = embedded();
         service.environment().put("PATH", tools.toString());
-        contains("for this system], and the PATH has none", run(service));
+        contains("to its path], and the PATH has none", run(service));
         Files.createSymbolicLink(tools.resolve("hollowcast"), Path.of(Programs.hollowcast()));
         contains("version 1", run(service));
         assertFalse(copies("tmp").iterator().hasNext());
