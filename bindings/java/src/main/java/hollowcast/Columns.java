@@ -131,7 +131,9 @@ final class Columns {
         synchronized (entry) {
             if (!entry.isTried) {
                 entry.isTried = true;
-                var builder = new ColumnBuilder(section, slot, Math.min(budget - bytes(), heap.room()));
+                // A collection can make more room during the build.
+                long room = heap.room();
+                var builder = new ColumnBuilder(section, slot, Math.min(budget - bytes(), room));
                 try {
                     Column column = read.apply(builder);
                     entry.column = column != null && claim(column, builder.bytes) ? column : null;
@@ -139,7 +141,8 @@ final class Columns {
                     // The scan then reads the rows, and fails if it needs the damaged one.
                     return null;
                 }
-                if (entry.column == null && builder.bytes > heap.room() && builder.bytes <= budget - bytes()) {
+                if (entry.column == null && builder.bytes > Math.min(room, heap.room())
+                        && builder.bytes <= budget - bytes()) {
                     // The heap has room again when the columns of an old version are collected.
                     entry.reads = 0;
                     entry.isTried = false;
