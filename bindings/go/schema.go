@@ -139,9 +139,7 @@ func parseSchema(hash string, view []lines.Line, unfilled map[string]bool, watch
 			field.name = strings.Join(field.steps, ".")
 			field.onRead = watch.watch(current.name, field.name)
 			current.byName[field.name] = field
-			if unfilled[current.name+"."+field.name] {
-				field.hidesNull, field.defaultMessage = !field.typ.isPointer() && field.conditions == nil, nil
-			}
+			field.hidesNull = unfilled[current.name+"."+field.name] && !field.typ.isPointer() && field.conditions == nil
 		}
 	}
 	return parsed, nil

@@ -54,9 +54,8 @@ final class Schema {
         List<String> steps = Arrays.stream(line.word(1).split("\\.")).map(Line::decode).toList();
         int[] conditions = line.text(5).isEmpty()
                 ? null : Arrays.stream(line.text(5).split("[,=]")).mapToInt(Integer::parseInt).toArray();
-        boolean isUnfilled = reader.isUnfilled(owner.name + "." + String.join(".", steps));
         ByteBuffer defaultMessage = null;
-        if (type.isPointer() && !isUnfilled && !line.text(4).isEmpty()) {
+        if (type.isPointer() && !line.text(4).isEmpty()) {
             byte[] bytes = HexFormat.of().parseHex(line.word(4));
             // It has the class of a mapping, so that the JIT compiler sees one kind of buffer.
             defaultMessage = ByteBuffer.allocateDirect(bytes.length).put(0, bytes).asReadOnlyBuffer()
@@ -64,7 +63,9 @@ final class Schema {
         }
         int offset = line.count(3) * (type.isPointer() ? 1 : type.width());
         long defaultBits = type.width() == 0 ? 0 : line.number(4);
+        boolean hidesNull = type.width() > 0 && conditions == null
+                && reader.isUnfilled(owner.name + "." + String.join(".", steps));
         return new Slot(owner, owner.numberOf(steps), null, steps, type, offset, defaultBits, defaultMessage,
-                conditions, isUnfilled && type.width() > 0 && conditions == null, line.text(6), line.text(8));
+                conditions, hidesNull, line.text(6), line.text(8));
     }
 }

@@ -61,7 +61,8 @@ record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePla
     /** Reads a null pointer, for which the schema may give a field a default. */
     Object readNull(ObjectGraph graph) {
         ByteBuffer message = slot.defaultMessage();
-        long target = message != null && type == slot.type() ? Values.target(message, 0) : Values.NULL;
+        boolean hasDefault = message != null && type == slot.type() && reading.absent() != ObjectPlan.INITIAL_VALUE;
+        long target = hasDefault ? Values.target(message, 0) : Values.NULL;
         return target == Values.NULL ? reading.absent() : readGeneral(message, target, graph);
     }
 
