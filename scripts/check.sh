@@ -171,7 +171,7 @@ suite_readers() {
 }
 
 suite_columns() {
-    needs pytest || return
+    needs pytest eslint || return
     is_short || needs spark postgres kafka || return
     programs
     local options=("$target/debug")

@@ -68,7 +68,7 @@ public final class Probe {
             List<String> words = List.of(line.split("\t"));
             var answer = new HashMap<String, Object>();
             try {
-                perform(words.get(0), words.subList(1, words.size()));
+                perform(words.get(0), words.subList(1, words.size()), answer);
             } catch (HollowcastException error) {
                 answer.put("error", error.getMessage());
             }
@@ -82,7 +82,8 @@ public final class Probe {
         }
     }
 
-    private static void perform(String verb, List<String> words) throws ReflectiveOperationException {
+    private static void perform(String verb, List<String> words, Map<String, Object> answer)
+            throws ReflectiveOperationException {
         String name = words.get(0);
         switch (verb) {
             case "open" -> {
@@ -93,7 +94,7 @@ public final class Probe {
             case "refresh" -> READERS.get(name).consumer().refresh();
             case "close" -> READERS.remove(name).consumer().close();
             case "publish" -> publish(words.get(0), words.get(1), words.get(2), words.subList(3, words.size()));
-            default -> { }
+            default -> Prices.perform(verb, words, answer);
         }
     }
 

@@ -55,6 +55,9 @@ PROGRAMS = {
     "Cents": {"price": "Float64"},
 }
 
+# The programs of prices.py whose code and check are generated, with the price that they are generated from.
+GENERATED = {"generated": "Int64 required", "nullable": "Int64 optional"}
+
 IDS = (1, 2)
 NUMBERS = ("price", "cost", "stock", "quota", "width", "depth")
 
@@ -75,6 +78,11 @@ def records_of(columns: tuple[Column, ...], serial: int) -> list[Record]:
         return number + 0.5 if column.type == "Float64" else number
 
     return [{column.name: value(column, id) for column in columns} for id in IDS]
+
+
+def declaration(price: str | None) -> str:
+    """Returns the lines for `publish --declare`, given the type and the presence of the price."""
+    return "table Item Item id\nstruct Item\nfield id Int64 required\n" + (f"field price {price}\n" if price else "")
 
 
 def fields_of(columns: tuple[Column, ...]) -> dict[str, str]:

@@ -38,7 +38,7 @@ func (w *warnings) take() []string {
 
 var consumers = map[string]*hollowcast.Consumer{}
 
-func perform(ctx context.Context, verb string, words []string) error {
+func perform(ctx context.Context, verb string, words []string, answer map[string]any) error {
 	switch verb {
 	case "open":
 		return open(ctx, words[0], words[1], words[3:])
@@ -50,7 +50,7 @@ func perform(ctx context.Context, verb string, words []string) error {
 	case "publish":
 		return publish(ctx, words[0], words[1], words[2], words[3:])
 	}
-	return nil
+	return performForPrices(ctx, verb, words, answer)
 }
 
 func open(ctx context.Context, name, url string, types []string) error {
@@ -106,8 +106,8 @@ func main() {
 	log.SetOutput(logged)
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		words := strings.Split(input.Text(), "\t")
-		err := perform(context.Background(), words[0], words[1:])
 		answer := map[string]any{}
+		err := perform(context.Background(), words[0], words[1:], answer)
 		if consumer, isOpen := consumers[words[1]]; isOpen {
 			answer = observe(consumer)
 		}

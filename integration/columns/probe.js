@@ -3,6 +3,7 @@
 
 const { createInterface } = require("node:readline");
 const hollowcast = require("../../bindings/node");
+const { performForPrices } = require("./prices.js");
 
 /** The program that refuses a version which does not populate its fields. */
 const NEEDS_VALUES = "Quotas";
@@ -38,9 +39,11 @@ function observe(consumer) {
 async function main() {
   for await (const line of createInterface(process.stdin)) {
     const request = line.split("\t");
-    const error = await perform(...request).catch((error) => error.message);
+    const answer = await perform(...request)
+      .then(() => performForPrices(...request))
+      .catch((error) => ({ error: error.message }));
     const consumer = consumers.get(request[1]);
-    console.log(JSON.stringify({ error, ...(consumer && observe(consumer)), warnings: warnings.splice(0) }));
+    console.log(JSON.stringify({ ...answer, ...(consumer && observe(consumer)), warnings: warnings.splice(0) }));
   }
 }
 

@@ -22,6 +22,9 @@ from model import SHAPES
 USES_CLASSES = sys.argv[1:] == ["classes"]
 consumers: dict[str, hollowcast.Consumer] = {}
 classes: dict[str, type[Any]] = {}
+# The programs of prices.py, and their keys.
+priced: dict[str, tuple[hollowcast.Consumer, type[Any]]] = {}
+KEYS: dict[str, Any] = {"stored": 2, "absent": 3, "text": "2", "malformed": "two", "fraction": 2.5, "pair": (2, 2)}
 
 
 @functools.cache
@@ -68,6 +71,26 @@ def perform(request: list[str]) -> dict[str, Any]:
             for newest in hollowcast.versions(url)[:1]:
                 with hollowcast.open(url, version=newest.version, state_dir="newest") as consumer:
                     return content(consumer)
+    return perform_for_prices(request)
+
+
+def perform_for_prices(request: list[str]) -> dict[str, Any]:
+    match request:
+        case ["start", name, url, kind]:
+            cls = dataclasses.make_dataclass("Item", [("price", int | None if kind == "optional" else int)])
+            options: dict[str, Any] = {} if kind == "unchecked" else {"require": cls}
+            priced[name] = hollowcast.open(url, name=name if kind == "needs" else "", poll=3600, **options), cls
+        case ["update", name]:
+            priced[name][0].refresh()
+        case ["price", name, key]:
+            consumer, cls = priced[name]
+            try:
+                item = consumer.state()[cls].get(KEYS[key])
+            except (TypeError, ValueError) as error:
+                return {"error": str(error)}
+            return {"found": item is not None, "price": item and item.price}
+        case ["stop", name]:
+            priced.pop(name)[0].close()
     return {}
 
 

@@ -89,6 +89,16 @@ programs! {
     Cents { price: Option<f64> }
 }
 
+// The programs of `prices.py`.
+structs! {
+    #[hollowcast(name = "Item")]
+    NeededPrice { price: i64 }
+    OptionalPrice { price: Option<i64> }
+}
+
+/// Consumers by their names, each with whether its price is optional.
+type PricePrograms = HashMap<String, (Consumer, bool)>;
+
 struct Reader {
     consumer: Consumer,
     /// Reads a record into the struct of the program.
@@ -141,15 +151,54 @@ async fn perform(readers: &mut HashMap<String, Reader>, request: &[&str]) -> Res
     Ok(())
 }
 
+async fn perform_for_prices(programs: &mut PricePrograms, request: &[&str]) -> Result<Value> {
+    match *request {
+        ["start", name, url, kind] => {
+            let builder = Consumer::builder(&Dataset::open(url)?).wait(Wait::Never);
+            let builder = match kind {
+                "needs" => builder.name(name).record::<NeededPrice>(),
+                "optional" => builder.record::<OptionalPrice>(),
+                _ => builder,
+            };
+            let consumer = builder.poll(PollOptions::every(Duration::from_secs(3600))).start().await?;
+            programs.insert(name.to_owned(), (consumer, kind == "optional"));
+        }
+        ["update", name] => drop(programs[name].0.refresh().await?),
+        ["price", name, key] if programs[name].1 => return price::<OptionalPrice>(&programs[name].0, key),
+        ["price", name, key] => return price::<NeededPrice>(&programs[name].0, key),
+        ["stop", name] => programs.remove(name).expect("the program has started").0.leave().await,
+        _ => (),
+    }
+    Ok(json!({}))
+}
+
+fn price<T: for<'s> FromRow<'s> + Serialize>(consumer: &Consumer, key: &str) -> Result<Value> {
+    let state = consumer.read();
+    let item = match key {
+        "stored" => state.get::<T>(2_i64),
+        "absent" => state.get::<T>(3_i64),
+        "text" => state.get::<T>("2"),
+        "malformed" => state.get::<T>("two"),
+        "fraction" => state.get::<T>(2.5_f64),
+        _ => state.get::<T>((2_i64, 2_i64)),
+    }?;
+    let item = json!(item);
+    Ok(json!({ "found": !item.is_null(), "price": item["price"] }))
+}
+
 #[tokio::main]
 async fn main() -> Result<()> {
     warnings::collect(|| ());
-    let mut readers = HashMap::new();
+    let (mut readers, mut price_programs) = (HashMap::new(), HashMap::new());
     for line in std::io::stdin().lines() {
         let line = line?;
         let request: Vec<_> = line.split('\t').collect();
-        let error = perform(&mut readers, &request).await.err();
-        let mut answer = readers.get(request[1]).map_or_else(|| json!({}), Reader::observe);
+        let result = match perform(&mut readers, &request).await {
+            Ok(()) => Box::pin(perform_for_prices(&mut price_programs, &request)).await,
+            Err(error) => Err(error),
+        };
+        let (own, error) = result.map_or_else(|error| (json!({}), Some(error)), |own| (own, None));
+        let mut answer = readers.get(request[1]).map_or(own, Reader::observe);
         answer["error"] = json!(error.map(|error| error.to_string()));
         answer["warnings"] = json!(warnings::take());
         println!("{answer}");

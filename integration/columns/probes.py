@@ -10,7 +10,7 @@ A request is a line of words with tabs between them:
 
 The answer is a line of JSON. It has the `error` of the request, if any, and the `warnings` that were logged
 since the last answer. For a running consumer, it also has its `version`, its `records`, the `unfilled` fields
-of its status, and its `metrics` as text.
+of its status, and its `metrics` as text. prices.py has further requests.
 """
 
 import json
@@ -23,8 +23,11 @@ import sys
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
+
+from model import GENERATED, declaration
 
 HERE = Path(__file__).resolve().parent
 BINDINGS = HERE.parents[1] / "bindings"
@@ -87,13 +90,33 @@ class Probe(Process):
         return answer
 
 
+def generate_code(folder: Path, program: str) -> None:
+    """Writes the code of each generated program of prices.py into a folder of its name."""
+    run = partial(subprocess.run, cwd=folder, check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    (folder / "sample.jsonl").write_text('{"id": 2, "price": 12}')
+    for name, price in GENERATED.items():
+        (folder / "declaration").write_text(declaration(price))
+        sample = [f"samples/{name}", "--state-dir=samples/state"]
+        run([program, "publish", *sample, "Item=sample.jsonl", "--declare=declaration"])
+        run([program, "generate", "go", *sample, f"--out={name}"])
+        run([program, "generate", "java", *sample, "--out=.", f"--package={name}"])
+        run([program, "generate", "ts", *sample, f"--out={name}"])
+    tsc = [SERVERS / "eslint/node_modules/.bin/tsc", "--noCheck", "--module", "node16"]
+    subprocess.run([*tsc, *(f"{name}/tables.ts" for name in GENERATED)], cwd=folder, check=True)
+    overlay = {str(HERE / name / "tables.go"): str(folder / name / "tables.go") for name in GENERATED}
+    (folder / "overlay.json").write_text(json.dumps({"Replace": overlay}))
+
+
 def start_probes(folder: Path, build: Path, program: str) -> dict[str, Probe]:
     suffix = "dylib" if sys.platform == "darwin" else "so"
     package, classes = folder / "hollowcast", str(folder / "classes")
     shutil.copytree(BINDINGS / "python/hollowcast", package, ignore=shutil.ignore_patterns("*.so"))
     (package / "_native.abi3.so").symlink_to(build / f"deps/libhollowcast_python.{suffix}")
-    subprocess.run(["go", "build", "-buildvcs=false", "-o", folder / "probe"], cwd=HERE, check=True)
-    sources = [HERE / "Probe.java", *BINDINGS.glob("java/src/main/java/hollowcast/*.java")]
+    generate_code(folder, program)
+    go_build = ["go", "build", "-buildvcs=false", "-tags=generated", f"-overlay={folder / 'overlay.json'}"]
+    subprocess.run([*go_build, "-o", folder / "probe"], cwd=HERE, check=True)
+    sources = [HERE / "Probe.java", HERE / "Prices.java", *folder.glob("*/Tables.java")]
+    sources += [*BINDINGS.glob("java/src/main/java/hollowcast/*.java")]
     javac = ["javac", "-J-XX:TieredStopAtLevel=1", "-Xlint:all", "-Werror", "-encoding", "UTF-8"]
     subprocess.run([*javac, "-d", classes, *sources], check=True)
     commands = {

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from model import PROGRAMS, Version, value_at
 from probes import Answer, Probe, poll
 
-# A status and a warning can follow their version a moment later.
+# A status and a refusal can follow their version a moment later.
 PATIENCE_SECONDS = 30.0
 DOTTED_NAME = re.compile(r"\b[A-Z][\w.]*\.[a-z]\w*")
 METRIC = re.compile(r"^hollowcast_dataset_unfilled_fields\{.*\} (\S+)$", re.MULTILINE)
@@ -32,9 +32,9 @@ class Reader:
     def __init__(self, language: str, probe: Probe, program: str) -> None:
         self.probe, self.program, self.fields = probe, program, PROGRAMS[program]
         self.name = f"{program}-{language}".lower()
+        # The probes for Go and Python require the fields by name. Most others have types that allow null.
+        self.needs_values = language in ("Go", "Python") or (language, program) == ("Node.js", "Quotas")
         self.is_open = False
-        self.known: list[str] = []
-        """The unfilled fields in its status at the last check, which need no new warning."""
 
     def check(self, url: str, target: int, versions: Callable[[int], Version]) -> list[str]:
         """Starts or refreshes the consumer, and returns what is wrong with it."""
@@ -43,11 +43,14 @@ class Reader:
         else:
             types = [f"{field}={type}" for field, type in self.fields.items()]
             answer = self.probe.ask("open", self.name, url, self.program, *types)
-            self.is_open, self.known = "version" in answer, []
+            self.is_open = "version" in answer
         error, warnings = answer.get("error"), list(answer["warnings"])
         is_behind = not self.is_open or versions(answer["version"]) is not versions(target)
-        # Only a version with other fields or types may be refused.
-        if is_behind and versions(target).fits(self.program):
+        must_refuse = self.needs_values and not self.fields.keys() <= versions(target).filled
+        if must_refuse and not is_behind:
+            return [f"follows version {target}, which does not populate its fields"]
+        # Otherwise, only a version with other fields or types may be refused.
+        if is_behind and not must_refuse and versions(target).fits(self.program):
             return [f"has version {answer.get('version')} instead of {target}: {error}"]
         if not self.is_open:
             return []
@@ -57,7 +60,7 @@ class Reader:
             others = [warning for warning in warnings if "refuses version" not in warning]
             is_silent = is_behind and not error and others == warnings
             silence = [f"stays at version {answer['version']} in silence"] if is_silent else []
-            return silence + self.wrong_status(answer, version) + self.wrong_warnings(answer, others)
+            return silence + self.wrong_status(answer, version) + [f"logs {warning}" for warning in others]
 
         def look_again() -> list[str]:
             answer.update(self.probe.ask("look", self.name))
@@ -65,16 +68,15 @@ class Reader:
             return untold()
 
         problems = untold() and poll(look_again, operator.not_, PATIENCE_SECONDS)
-        self.known = answer["unfilled"]
         return self.wrong_values(answer, version) + problems
 
     def wrong_values(self, answer: Answer, version: Version) -> list[str]:
         problems = []
         for found, expected in zip(answer["records"], version.records, strict=True):
             for field in self.fields:
-                allowed = [value_at(expected, field)] if field in version.filled else [None, 0]
-                if value_at(found, field) not in allowed:
-                    problems.append(f"reads {field} as {value_at(found, field)!r}, not {allowed[0]!r}")
+                right = value_at(expected, field) if field in version.filled else None
+                if value_at(found, field) != right:
+                    problems.append(f"reads {field} as {value_at(found, field)!r}, not {right!r}")
         return problems
 
     def wrong_status(self, answer: Answer, version: Version) -> list[str]:
@@ -86,12 +88,6 @@ class Reader:
         if sum(map(float, METRIC.findall(answer["metrics"]))) != len(listed):
             problems.append(f"has the metric {METRIC.findall(answer['metrics'])} for {listed}")
         return problems
-
-    def wrong_warnings(self, answer: Answer, warnings: list[str]) -> list[str]:
-        """Each field that is new in the status gets one warning, and no other field gets any."""
-        warned = sorted(last_word(name) for warning in warnings for name in set(DOTTED_NAME.findall(warning)))
-        new = sorted(map(last_word, set(answer["unfilled"]) - set(self.known)))
-        return [] if warned == new else [f"must warn once of {new}, but logs {warnings}"]
 
     def close(self) -> None:
         if self.is_open:

@@ -1,4 +1,4 @@
-"""Runs a table of changes of columns against all writers, and seeded histories. Five languages read them."""
+"""Runs a table of changes of columns against all writers, a table of reads, and seeded histories, in five languages."""
 
 import argparse
 import os
@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 
 import writers
+from cells import READS
 from histories import run_history
 from probes import start_probes
 from servers import KafkaServer, PostgresServer
@@ -34,6 +35,9 @@ def cases_of(arguments: argparse.Namespace) -> Iterator[Case]:
             chosen = [chosen[number % len(chosen)]]
         for writer in chosen if arguments.rows in row.name else []:
             yield f"{writer}, {row.name}", partial(row.run, writer=writer)
+    for read in READS if arguments.reads else []:
+        for way in read.ways if arguments.rows in read.name else []:
+            yield f"reads after a {way}, {read.name}", partial(read.run, way=way)
     for seed in range(arguments.seed, arguments.seed + arguments.histories):
         yield f"history with --seed={seed}", partial(run_history, seed=seed)
 
@@ -90,6 +94,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("build", type=Path, help="the folder with the programs, such as target/debug")
     parser.add_argument("--short", action="store_true", help="one writer for each row, and 3 histories")
     parser.add_argument("--writers", nargs="*", choices=WRITERS, help="those of the table; none skips it")
+    parser.add_argument("--no-reads", dest="reads", action="store_false", help="skip the table of reads")
     parser.add_argument("--rows", default="", help="only the rows with this text in their name")
     parser.add_argument("--histories", type=int, help="their number, by default 200")
     parser.add_argument("--seed", type=int, default=1, help="that of the first history")

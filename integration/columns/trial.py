@@ -62,8 +62,8 @@ class Trial:
     def roll_back(self, number: int, kind: str) -> None:
         self.steps.append(f"{kind} rolls back to {number}")
         older = self.versions[number]
+        # It also makes its version if it fails because a consumer will refuse that.
         outcome = self.writer(kind).roll_back(number, self.newest.breaks(older))
-        assert outcome.is_published, outcome.said
         self.add(self.newest.rolled_back_to(older), outcome)
 
     def add(self, version: Version, outcome: Outcome) -> None:

@@ -11,6 +11,9 @@ from typing import NamedTuple
 from model import SHAPES, Column, Record
 from probes import DEADLINE_SECONDS, Probe
 
+# The exit status of a pin or rollback that has taken effect, although a named consumer will refuse it.
+SOME_REFUSE = 10
+
 
 class Outcome(NamedTuple):
     is_published: bool
@@ -38,8 +41,9 @@ class Site:
 
     def outcome(self, *arguments: str) -> Outcome:
         done = self.run(*arguments)
-        assert done.returncode in (0, 3), f"{arguments} has the exit status {done.returncode}: {done.stderr}"
-        return Outcome(done.returncode == 0, done.stderr)
+        status = done.returncode
+        assert status in (0, 3, SOME_REFUSE), f"{arguments} has the exit status {status}: {done.stderr}"
+        return Outcome(status != 3, done.stderr)
 
     def ask(self, language: str, *words: str) -> Outcome:
         answer = self.probes[language].ask(*words)
