@@ -79,8 +79,9 @@ class Row:
 
     def check_keys(self, trial: Trial, program: Program) -> None:
         for key, (anywhere, in_go) in KEYS.items():
-            found, allowed = program.read(key, self.next.price), {in_go} if program.language == "Go" else anywhere
-            trial.expect(found in allowed, f"{program.name} {found} for the key {key}; right: {sorted(allowed)}")
+            found = program.read(key, self.next.price)
+            allowed = {in_go} if program.language == "Go" else anywhere
+            trial.expect(found in allowed, f"{program.name} {found} for {key}; right: {sorted(allowed)}")
 
     def go_back(self, trial: Trial, way: str, programs: list[Program]) -> None:
         """The command always takes effect, but it fails and names the programs that need what the version lacks."""
@@ -92,7 +93,8 @@ class Row:
 
         assert not poll(unreported, operator.not_, PATIENCE_SECONDS), f"there is no report of {unreported()}"
         trial.steps.append(f"{way} 1")
-        done = trial.site.run(way, trial.url, "1", *["--accept-break"] * (way == "rollback" and self.is_break))
+        options = ["--accept-break"] if way == "rollback" and self.is_break else []
+        done = trial.site.run(way, trial.url, "1", *options)
         statuses = [SOME_REFUSE] if self.next is NO_PRICE else [0, SOME_REFUSE] if self.is_break else [0]
         trial.expect(done.returncode in statuses, f"has the exit status {done.returncode}: {done.stderr}")
         unnamed = [name for name in needing if self.next is NO_PRICE and name not in done.stderr]

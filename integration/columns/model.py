@@ -82,7 +82,8 @@ def records_of(columns: tuple[Column, ...], serial: int) -> list[Record]:
 
 def declaration(price: str | None) -> str:
     """Returns the lines for `publish --declare`, given the type and the presence of the price."""
-    return "table Item Item id\nstruct Item\nfield id Int64 required\n" + (f"field price {price}\n" if price else "")
+    key = "table Item Item id\nstruct Item\nfield id Int64 required\n"
+    return f"{key}field price {price}\n" if price else key
 
 
 def fields_of(columns: tuple[Column, ...]) -> dict[str, str]:

@@ -57,7 +57,8 @@ class Program:
 
 
 def named(outcome: str, error: str, field: str) -> str:
-    return outcome if re.search(rf"\b({field})\b", error, re.IGNORECASE) else f"does not name {field}: {error}"
+    is_named = re.search(rf"\b({field})\b", error, re.IGNORECASE)
+    return outcome if is_named else f"does not name {field}: {error}"
 
 
 def start_programs(probes: dict[str, Probe], url: str) -> list[Program]:

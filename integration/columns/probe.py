@@ -24,7 +24,14 @@ consumers: dict[str, hollowcast.Consumer] = {}
 classes: dict[str, type[Any]] = {}
 # The programs of prices.py, and their keys.
 priced: dict[str, tuple[hollowcast.Consumer, type[Any]]] = {}
-KEYS: dict[str, Any] = {"stored": 2, "absent": 3, "text": "2", "malformed": "two", "fraction": 2.5, "pair": (2, 2)}
+KEYS: dict[str, Any] = {
+    "stored": 2,
+    "absent": 3,
+    "text": "2",
+    "malformed": "two",
+    "fraction": 2.5,
+    "pair": (2, 2),
+}
 
 
 @functools.cache
@@ -79,7 +86,8 @@ def perform_for_prices(request: list[str]) -> dict[str, Any]:
         case ["start", name, url, kind]:
             cls = dataclasses.make_dataclass("Item", [("price", int | None if kind == "optional" else int)])
             options: dict[str, Any] = {} if kind == "unchecked" else {"require": cls}
-            priced[name] = hollowcast.open(url, name=name if kind == "needs" else "", poll=3600, **options), cls
+            consumer = hollowcast.open(url, name=name if kind == "needs" else "", poll=3600, **options)
+            priced[name] = consumer, cls
         case ["update", name]:
             priced[name][0].refresh()
         case ["price", name, key]:

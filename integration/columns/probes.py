@@ -92,7 +92,7 @@ class Probe(Process):
 
 def generate_code(folder: Path, program: str) -> None:
     """Writes the code of each generated program of prices.py into a folder of its name."""
-    run = partial(subprocess.run, cwd=folder, check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    run = partial(subprocess.run, cwd=folder, check=True, stdout=subprocess.DEVNULL)
     (folder / "sample.jsonl").write_text('{"id": 2, "price": 12}')
     for name, price in GENERATED.items():
         (folder / "declaration").write_text(declaration(price))
@@ -101,7 +101,7 @@ def generate_code(folder: Path, program: str) -> None:
         run([program, "generate", "go", *sample, f"--out={name}"])
         run([program, "generate", "java", *sample, "--out=.", f"--package={name}"])
         run([program, "generate", "ts", *sample, f"--out={name}"])
-    tsc = [SERVERS / "eslint/node_modules/.bin/tsc", "--noCheck", "--module", "node16"]
+    tsc = [str(SERVERS / "eslint/node_modules/.bin/tsc"), "--noCheck", "--module", "node16"]
     subprocess.run([*tsc, *(f"{name}/tables.ts" for name in GENERATED)], cwd=folder, check=True)
     overlay = {str(HERE / name / "tables.go"): str(folder / name / "tables.go") for name in GENERATED}
     (folder / "overlay.json").write_text(json.dumps({"Replace": overlay}))
