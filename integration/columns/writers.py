@@ -12,7 +12,7 @@ from model import SHAPES, Column, Record
 from probes import DEADLINE_SECONDS, Probe
 
 # The exit status of a pin or rollback that has taken effect, although a named consumer will refuse it.
-SOME_REFUSE = 10
+SOME_REFUSE = 12
 
 
 class Outcome(NamedTuple):

@@ -12,12 +12,12 @@ function declarationOf(shapes, isLeftOut) {
   /** @type {Map<string, Map<string, string>>} the line of each field of each struct */
   const structs = new Map();
   const tables = [];
-  const keyed = shapes.filter((shape) => shape.key !== undefined).map((shape) => shape.name);
+  const keys = new Map(shapes.map(({ name, key }) => [name, key]));
   for (const shape of shapes) {
     // A reference needs its target in the same declaration.
-    const declared = Object.entries(shape.references ?? {}).filter(([, target]) => keyed.includes(target));
+    const declared = Object.entries(shape.references ?? {}).filter(([, target]) => keys.get(target));
     const references = Object.fromEntries(declared);
-    const fields = fieldsOf({ ...shape, references }).filter(({ name }) => !isLeftOut(shape.name, name));
+    const fields = fieldsOf({ ...shape, references }, keys).filter(({ name }) => !isLeftOut(shape.name, name));
     const key = shape.key?.map((field) => fields.find(({ name }) => name === field)?.path);
     if (key === undefined || key.includes(undefined)) continue;
     tables.push(["table", shape.name, shape.name, ...key].join(" "));
@@ -30,8 +30,11 @@ function declarationOf(shapes, isLeftOut) {
   return [...tables, ...lines].map((line) => `${line}\n`).join("");
 }
 
-/** @param {import("./shape.js").Shape} shape */
-function fieldsOf({ name: root, fields = {}, optional = {}, references = {}, complete }) {
+/**
+ * @param {import("./shape.js").Shape} shape
+ * @param {Map<string, readonly string[] | undefined>} keys by type
+ */
+function fieldsOf({ name: root, fields = {}, optional = {}, references = {}, complete }, keys) {
   const listed = Object.entries({ ...fields, ...optional }).map(([name, text]) => {
     const [type, label = "-"] = text.replaceAll("?", "").split(" ");
     return { name, type, label, element: type.replace(/^(List\()*|\)*$/g, "") };
@@ -47,12 +50,18 @@ function fieldsOf({ name: root, fields = {}, optional = {}, references = {}, com
     const { struct, path } = placeOf(holder.name);
     return { struct, path: `${path}.${own}` };
   };
+  // A shape lists the fields of an optional struct as optional, but those that hold a key cannot be null.
+  const heldKeys = listed
+    .filter(({ name }) => Object.hasOwn(references, name))
+    .flatMap(({ name, element }) => keys.get(references[name])?.map((field) => `${element}.${field}`));
   return listed.flatMap(({ name, type, label, element }) => {
     const isStruct = element !== "group" && structs.has(element);
     // Only in a complete shape is it certain what a dot means, and that a label has its arguments.
     const isKnown = isStruct ? complete : SCALAR.test(element) && (complete || (label === "-" && !name.includes(".")));
     const stored = isStruct ? type.replace(/[^()]+(?=\)|$)/, "Struct($&)") : type;
-    const presence = complete && Object.hasOwn(fields, name) ? "required" : "optional";
+    const holder = holderOf(name);
+    const holdsKey = holder && heldKeys.includes(holder.element + name.slice(holder.name.length));
+    const presence = complete && (holdsKey || Object.hasOwn(fields, name)) ? "required" : "optional";
     const words = `${stored} ${presence} ${label}${Object.hasOwn(references, name) ? ` - ${references[name]}` : ""}`;
     return isKnown ? { name, inner: isStruct && element, ...placeOf(name), words } : [];
   });

@@ -99,3 +99,7 @@ for (const [shapes, type, require] of [
   equal((await dataset.open({ require })).state.table(type).size, 0);
   await dataset.close();
 }
+const liked = await new TestDataset().like(shop.shapes).publish("Item", "id", []);
+const likedItems = (await liked.open()).state.table("Item");
+assert.deepEqual([likedItems.describe("state")?.references, likedItems.describe("sales")?.references], ["State", "Sale"]);
+await liked.close();

@@ -97,9 +97,11 @@ fn key_type(model: &Model<'_>, table: &Table<'_>) -> String {
 
 fn shape(model: &Model<'_>, table: &Table<'_>) -> String {
     let (type_name, structure) = (&table.record_type.name, table.record_type.structure);
-    let [fields, optional] = listed_fields(model, structure);
+    let [fields, optional, references] = listed_fields(model, structure);
     let key: Vec<_> = table.key.iter().map(|field| literal(&field.shown)).collect();
     let (class, key) = (model.class(structure), key.join(", "));
+    let references =
+        if references.is_empty() { references } else { format!("  references: {{\n{references}  }},\n") };
     format!(
         "
 /** The type {type_name}, for `state.table`. */
@@ -111,16 +113,17 @@ export const {class}: hollowcast.Shape<{class}, {}> = {{
 {fields}  }},
   optional: {{
 {optional}  }},
-}};
+{references}}};
 ",
         key_type(model, table)
     )
 }
 
-/// Lists the required and the optional fields by their dotted names. Those of a struct are under the first field that holds it.
-fn listed_fields(model: &Model<'_>, structure: StructIndex) -> [String; 2] {
+/// Lists the required fields, the optional ones and the references by their dotted names. Those of a struct are under
+/// the first field that holds it.
+fn listed_fields(model: &Model<'_>, structure: StructIndex) -> [String; 3] {
     let (mut lines, mut structs, mut names) =
-        ([String::new(), String::new()], HashSet::from([structure]), HashSet::new());
+        ([String::new(), String::new(), String::new()], HashSet::from([structure]), HashSet::new());
     let mut open = VecDeque::from([(&model.structs[&structure].members, String::new(), false)]);
     while let Some((members, prefix, is_within_optional)) = open.pop_front() {
         for member in members {
@@ -143,6 +146,9 @@ fn listed_fields(model: &Model<'_>, structure: StructIndex) -> [String; 2] {
             // Without brackets, this name would set the prototype.
             let property = if name == "__proto__" { "[\"__proto__\"]".to_owned() } else { literal(&name) };
             lines[usize::from(is_optional)] += &format!("    {property}: \"{stored}{label}\",\n");
+            if let Some(target) = &member.references {
+                lines[2] += &format!("    {property}: {},\n", literal(&target.name));
+            }
         }
     }
     lines
