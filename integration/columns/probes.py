@@ -23,7 +23,6 @@ import sys
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -92,15 +91,19 @@ class Probe(Process):
 
 def generate_code(folder: Path, program: str) -> None:
     """Writes the code of each generated program of prices.py into a folder of its name."""
-    run = partial(subprocess.run, cwd=folder, check=True, stdout=subprocess.DEVNULL)
+
+    def run(*arguments: str) -> None:
+        done = subprocess.run([program, *arguments], cwd=folder, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, done.stderr
+
     (folder / "sample.jsonl").write_text('{"id": 2, "price": 12}')
     for name, price in GENERATED.items():
         (folder / "declaration").write_text(declaration(price))
         sample = [f"samples/{name}", "--state-dir=samples/state"]
-        run([program, "publish", *sample, "Item=sample.jsonl", "--declare=declaration"])
-        run([program, "generate", "go", *sample, f"--out={name}"])
-        run([program, "generate", "java", *sample, "--out=.", f"--package={name}"])
-        run([program, "generate", "ts", *sample, f"--out={name}"])
+        run("publish", *sample, "Item=sample.jsonl", "--declare=declaration")
+        run("generate", "go", *sample, f"--out={name}")
+        run("generate", "java", *sample, "--out=.", f"--package={name}")
+        run("generate", "ts", *sample, f"--out={name}")
     tsc = [str(SERVERS / "eslint/node_modules/.bin/tsc"), "--noCheck", "--module", "node16"]
     subprocess.run([*tsc, *(f"{name}/tables.ts" for name in GENERATED)], cwd=folder, check=True)
     overlay = {str(HERE / name / "tables.go"): str(folder / name / "tables.go") for name in GENERATED}
