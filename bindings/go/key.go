@@ -75,7 +75,7 @@ func wholeNumber(number float64, typ *valueType) (integer, bool) {
 func parseInteger(text string, typ *valueType) (integer, bool) {
 	names := typ.enumerants
 	if typ.kind == kindBool {
-		names = []string{"false", "true"}
+		names, text = []string{"false", "true"}, strings.ToLower(text)
 	} else if typ.kind != kindEnum {
 		return Decimal(text).integer()
 	}
@@ -250,8 +250,8 @@ func appendIndexField(key []byte, given any, typ *valueType, isLast, isOpen bool
 			return appendIndexText(key, text, isLast, false), ok
 		}
 		text, ok := appendBytes(buffer[:0], given, typ)
-		if typ.label != "" && mayBeSpelledOtherwise(given) && needsRespelling(text, typ) {
-			text = respelled(text, typ)
+		if ok && typ.label != "" && mayBeSpelledOtherwise(given) {
+			text, ok = respelledForIndex(text, typ, isOpen)
 		}
 		if typ.isTime() {
 			text = sortableTime(bytes.TrimSuffix(text, []byte("Z")))
@@ -268,11 +268,18 @@ func appendIndexField(key []byte, given any, typ *valueType, isLast, isOpen bool
 	}
 }
 
-// needsRespelling tells whether a text that an index is searched for may differ from the stored one. A time without its
-// seconds is the beginning of several times, and stays so.
-func needsRespelling(text []byte, typ *valueType) bool {
-	isWholeTime := typ.isTime() && len(text) >= len(time.DateTime) || typ.isClock() && len(text) >= len(time.TimeOnly)
-	return typ.label == "uuid" || isWholeTime && !isAsStored(string(text), typ.label)
+// respelledForIndex gives a text the spelling of an index. An open one may be the beginning of several values, such as
+// a time without its seconds, and stays so. The result is false for a time that would sort wrongly.
+func respelledForIndex(text []byte, typ *valueType, isOpen bool) ([]byte, bool) {
+	switch {
+	case typ.label == "uuid" || typ.label == "json" && !isOpen:
+		return respelled(text, typ), true
+	case !typ.isTime() && !typ.isClock(), isAsStored(string(text), typ.label):
+		return text, true
+	case !isOpen || !isTimeOrBeginning(text, typ.label):
+		text = respelled(text, typ)
+	}
+	return text, isTimeOrBeginning(text, typ.label)
 }
 
 // sortableTime rewrites a date or timestamp that begins with a sign as an index has it.

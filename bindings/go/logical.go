@@ -212,7 +212,7 @@ func (d Decimal) integer() (integer, bool) {
 		number, err := strconv.ParseInt(whole, 10, 64)
 		return integer{uint64(number), number < 0}, isWhole && err == nil
 	}
-	number, err := strconv.ParseUint(whole, 10, 64)
+	number, err := strconv.ParseUint(strings.TrimPrefix(whole, "+"), 10, 64)
 	return integer{bits: number}, isWhole && err == nil
 }
 

@@ -3,8 +3,11 @@ package hollowcast
 import (
 	"bytes"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"hollowcast/internal/scalar"
@@ -13,7 +16,7 @@ import (
 // hasSpellings tells whether the type is a text whose values can be written in several ways, of which one is stored.
 func (t *valueType) hasSpellings() bool {
 	return t.kind == kindText && (t.label == "uuid" || t.label == "ip" || t.label == "network" || t.isLongDecimal() ||
-		t.isTime() || t.isClock())
+		t.label == "json" || t.isTime() || t.isClock())
 }
 
 func (t *valueType) isClock() bool { return t.kind == kindText && strings.HasPrefix(t.label, "time(") }
@@ -34,15 +37,22 @@ func respelled(text []byte, typ *valueType) []byte {
 		if network := parseNetwork(given); network.IsValid() {
 			return network.AppendTo(text[:0])
 		}
+	case typ.label == "json":
+		var compact bytes.Buffer
+		if json.Compact(&compact, []byte(given)) == nil {
+			return append(text[:0], compact.Bytes()...)
+		}
 	case typ.isLongDecimal():
 		if number, ok := parseDecimal(given); ok {
 			return number.appendTo(text[:0], typ.places())
 		}
-	case isAsStored(given, typ.label) && !strings.HasPrefix(typ.label, "timestamp"):
+	case isAsStored(given, typ.label) && strings.HasSuffix(given, "Z") == strings.Contains(typ.label, ","):
 		return append(text[:0], given...)
 	case typ.isClock():
-		if moment, ok := parseAny(given, time.TimeOnly, "15:04"); ok {
-			return appendClock(text[:0], moment.Sub(moment.Truncate(24*time.Hour)))
+		if parts := clockNotation().FindStringSubmatch(given); parts != nil {
+			if clock := clockOf(parts[1], parts[2], parts[3], parts[4]); clock <= wholeDay {
+				return appendClock(text[:0], clock)
+			}
 		}
 	case strings.EqualFold(strings.TrimPrefix(given, "-"), "infinity"):
 		return append(text[:0], strings.ToLower(given)...)
@@ -98,21 +108,54 @@ func parseDecimal(text string) (Decimal, bool) {
 	return Decimal(scalar.PlainDecimal(fmt.Sprintf("%s0.%s0e%d", sign, string(digits), point))), true
 }
 
+const (
+	clockPattern  = `(\d\d?):([0-5]\d)(?::([0-5]\d)(?:[.,](\d{1,9})0*)?)?`
+	offsetPattern = `\s*(?:Z|UTC|([-+])([01]\d|2[0-3])(?::?([0-5]\d)(?::?([0-5]\d))?)?)`
+)
+
+// These are the notations that publish takes.
+var (
+	clockNotation  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + clockPattern + `$`) })
+	momentNotation = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(\d{4}-\d\d-\d\d)(?:[T ]` + clockPattern + `(?:` + offsetPattern + `)?)?$`)
+	})
+)
+
 // parseMoment reads a date or a timestamp. Only a field with a zone takes an offset, and a date takes only midnight.
 func parseMoment(text, label string) (time.Time, bool) {
-	moment, ok := parseAny(strings.Replace(strings.ToUpper(text), " ", "T", 1),
-		time.RFC3339, "2006-01-02T15:04:05", time.DateOnly, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07",
-		"2006-01-02T15:04Z07:00", "2006-01-02T15:04")
-	_, offset := moment.Zone()
-	return moment, ok && (offset == 0 || strings.Contains(label, ",")) &&
-		(label != "date" || moment.Equal(moment.Truncate(24*time.Hour)))
+	parts := momentNotation().FindStringSubmatch(text)
+	if parts == nil {
+		return time.Time{}, false
+	}
+	day, err := time.Parse(time.DateOnly, parts[1])
+	clock, offset := clockOf(parts[2], parts[3], parts[4], parts[5]), clockOf(parts[7], parts[8], parts[9], "")
+	if parts[6] == "-" {
+		offset = -offset
+	}
+	fits := clock <= wholeDay && (offset == 0 || strings.Contains(label, ",")) && (label != "date" || clock%wholeDay == 0)
+	return day.Add(clock - offset), err == nil && fits
 }
 
-func parseAny(text string, forms ...string) (time.Time, bool) {
-	for _, form := range forms {
-		if moment, err := time.Parse(form, text); err == nil {
-			return moment, true
-		}
+const wholeDay = 24 * time.Hour
+
+// clockOf adds up digits, of which any may be empty.
+func clockOf(hours, minutes, seconds, fraction string) time.Duration {
+	clock, _ := time.ParseDuration(fmt.Sprintf("0%sh0%sm0%s.%s0s", hours, minutes, seconds, fraction))
+	return clock
+}
+
+// isTimeOrBeginning tells whether a text sorts rightly among stored dates or times, as 2026-03 does.
+func isTimeOrBeginning(text []byte, label string) bool {
+	kind, _, _ := strings.Cut(label, "(")
+	form := timeForms[kind]
+	// Far years and one infinity begin with a sign.
+	if len(text) > 0 && (text[0] == '-' || text[0] == '+') || strings.HasPrefix("infinity", string(text)) {
+		return true
 	}
-	return time.Time{}, false
+	text = bytes.TrimSuffix(text, []byte("Z"))
+	fits := len(text) <= len(form)
+	for at := 0; fits && at < len(text); at++ {
+		fits = text[at] == form[at] || form[at] == '0' && text[at]-'0' <= 9
+	}
+	return fits
 }
