@@ -52,7 +52,7 @@ def duration(value: timedelta) -> str:
 
 
 COLUMNS = {
-    "name": Column("General", text),
+    "name": Column("General", text, str.strip),
     "count": Column("#,##0", lambda chance: chance.randrange(-(10**14), 10**14)),
     "price": Column('#,##0.00 "USD"', lambda chance: chance.randrange(10**6) / 100),
     "share": Column("0%", lambda chance: float(f"{chance.random():.15g}")),

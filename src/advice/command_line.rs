@@ -53,6 +53,7 @@ fn words(advice: &Advice) -> Words {
             format!("pass --allow-missing to store null, or --drop-type {name} to remove their fields").into()
         }
         Advice::AllowShrink => Words::Option("--allow-shrink", None),
+        Advice::AllRows => Words::Option("--all-rows", None),
         Advice::AllowZeroFormulas => Words::Option("--allow-zero-formulas", None),
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),
         Advice::ColumnType { column, to } => pass("--column", &format!("{column}={to}")),

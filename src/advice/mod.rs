@@ -55,6 +55,8 @@ pub enum Advice {
     AllowMissingOrDropType(String),
     /// Allow a version that removes many keys.
     AllowShrink,
+    /// Take every row of a table for a record.
+    AllRows,
     /// Accept 0 as the result of a formula that may never have been calculated.
     AllowZeroFormulas,
     /// Name one of several types.

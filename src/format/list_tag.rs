@@ -13,6 +13,8 @@ pub(crate) const OMITTED: [ListTag; 3] = [
     ListTag("hollowcast.omitted_dropped"),
     ListTag("hollowcast.omitted_unseen"),
 ];
+/// How the tables of a type are written: their words for null, and the spellings of their numbers and dates.
+pub(crate) const SPELLINGS: [ListTag; 2] = [ListTag("hollowcast.nulls"), ListTag("hollowcast.spellings")];
 
 /// The name of a tag whose value is a [`FieldsByType`] as JSON.
 ///

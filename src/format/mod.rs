@@ -39,8 +39,8 @@ pub use header::{
     BlobDescription, BlobHeader, Codec, MAX_PARTS, MAX_SECTION_LENGTH, MAX_SECTIONS, MAX_TYPES,
     SECTION_ALIGNMENT, SectionEntry, SectionId, SectionKind, TypeTransition,
 };
-pub(crate) use list_tag::OMITTED;
 pub use list_tag::UNFILLED;
+pub(crate) use list_tag::{OMITTED, SPELLINGS};
 pub use manifest::{
     BlobReference, Deltas, LinkedBlob, MANIFEST_FORMAT_VERSION, MAX_LINKS, MAX_MANIFEST_LENGTH, Manifest,
     ManifestLink, ManifestReference, PartSums, Patching, TypeSummary,

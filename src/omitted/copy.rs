@@ -31,7 +31,7 @@ pub(crate) async fn read(dataset: &Dataset, id: DatasetId) -> Result<Omissions> 
 
 /// Stores the copy, unless the store has the same.
 pub(crate) async fn write(dataset: &Dataset, id: DatasetId, omissions: &Omissions) -> Result<()> {
-    let Omissions { columns, dropped, unseen } = omissions;
+    let Omissions { columns, dropped, unseen, .. } = omissions;
     let copy =
         json!({"dataset": id.to_string(), "columns": columns.0, "dropped": dropped.0, "unseen": unseen.0});
     let (path, bytes) = (dataset.path_of(NAME), Bytes::from(copy.to_string()));
@@ -46,5 +46,6 @@ fn decode(bytes: &[u8]) -> Option<(String, Omissions)> {
     let mut members: BTreeMap<String, Value> = serde_json::from_slice(bytes).ok()?;
     let owner = members.get("dataset")?.as_str()?.to_owned();
     let mut list = |name| serde_json::from_value(members.remove(name)?).ok().map(FieldsByType);
-    Some((owner, Omissions { columns: list("columns")?, dropped: list("dropped")?, unseen: list("unseen")? }))
+    let (columns, dropped, unseen) = (list("columns")?, list("dropped")?, list("unseen")?);
+    Some((owner, Omissions { columns, dropped, unseen, ..Omissions::default() }))
 }

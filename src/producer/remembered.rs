@@ -53,9 +53,12 @@ impl Remembered {
         (id, version): (DatasetId, Version),
         manifest: Option<&Manifest>,
     ) -> Result<Self> {
-        let listed = omissions_of(manifest);
-        let reads_copy = listed.is_blank() && !version.is_none();
-        let omissions = if reads_copy { copy::read(dataset, id).await? } else { listed };
+        let mut omissions = omissions_of(manifest);
+        let reads_copy = omissions.is_blank() && !version.is_none();
+        if reads_copy {
+            let copy = copy::read(dataset, id).await?;
+            omissions = Omissions { nulls: omissions.nulls, spellings: omissions.spellings, ..copy };
+        }
         Ok(Self {
             version: Some(version),
             unfilled: list_of(manifest),

@@ -61,7 +61,7 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::Comment(_) | Advice::Escapes | Advice::Names | Advice::ShortRows | Advice::SkipFooter(_)
         | Advice::DecimalComma | Advice::Encoding(_) | Advice::NoQuotes
         | Advice::InlineComments | Advice::QuotedEscapes | Advice::Thousands
-        | Advice::NullWord(_) | Advice::Sheet | Advice::SkipLines(_) => command_line(advice),
+        | Advice::AllRows | Advice::NullWord(_) | Advice::Sheet | Advice::SkipLines(_) => command_line(advice),
         _ => command_line(advice),
     }
 }

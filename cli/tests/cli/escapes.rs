@@ -49,7 +49,7 @@ fn control_characters_are_escaped_in_output_for_people() {
 #[test]
 fn an_export_for_spreadsheets_has_no_formulas() {
     let sandbox = Sandbox::new();
-    let content = "id,=a,n\n1,=2*3,-5\n2,\"@MAX(1,2)\",\n3, +1,\n4,-,\n5,b;=1,\n6,1-2,\n";
+    let content = "id,=a,n\n1,=2*3,-5\n2,\"@MAX(1,2)\",\n3,\" +1\",\n4,-,\n5,b;=1,\n6,1-2,\n";
     sandbox.publish("1.csv", content, &NEW).succeeds();
     let export = |option| sandbox.run("export", &["--sorted", option]).succeeds().stdout;
     assert_eq!(export("--format=csv"), content);

@@ -23,7 +23,9 @@ fn words(line: &str) -> Vec<&str> {
 fn ordering_texts_by_a_number_gets_a_warning() {
     let sandbox = Sandbox::new();
     let table = "id,size,cost\n1,8,1.5\n2,XL,2.5\n3,12,10\n";
-    sandbox.publish("1.csv", table, &["--type=Cap", "--key=id", "--column=cost=decimal"]).succeeds();
+    sandbox
+        .publish("1.csv", table, &["--type=Cap", "--key=id", "--column=cost=decimal", "--column=size=Text"])
+        .succeeds();
     for (filter, count) in [("size>10", 3), ("size <= 8.5", 2), ("size>=-1", 3), ("size<010", 0)] {
         let found = sandbox.run("find", &[filter, "--count"]);
         found.fails(0, &["warning: size", "has the type Text", "double quotes"]);

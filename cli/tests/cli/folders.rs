@@ -95,7 +95,9 @@ fn a_partition_column_takes_the_type_of_an_option_or_of_its_field() {
     write(&sandbox, "new/month=12/open=false/a.jsonl", r#"{"id":1}"#);
     publish(&sandbox, "--upsert new", &[]).succeeds();
     assert_eq!(records(&sandbox)[0], r#"{"id":1,"month":12,"open":false}"#);
-    publish(&sandbox, "in", &[]).fails(3, &["month=NA", "month"]);
+    publish(&sandbox, "in --null none", &[]).fails(3, &["month=NA", "month"]);
+    assert_eq!(publish(&sandbox, "in", &[]).succeeds().stderr, "");
+    assert_eq!(records(&sandbox)[1], r#"{"id":2,"month":null,"open":false}"#);
 }
 
 #[test]
@@ -122,7 +124,7 @@ fn only_folders_below_the_given_path_add_columns() {
         ("run=7/out/year=26/land=DE --column year=Int64", r#"{"id":1,"year":26}"#),
     ] {
         let sandbox = with(&files);
-        publish(&sandbox, words, &NEW).fails(0, &["the folder run=", "--column run=Text"]);
+        publish(&sandbox, words, &NEW).fails(0, &["the folder run=", "adds no column"]);
         assert_eq!(records(&sandbox)[0], expected, "{words}");
     }
     let sandbox = with(&files);

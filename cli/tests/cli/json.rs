@@ -224,20 +224,18 @@ fn errors_name_a_wrapped_array_and_the_words_of_python() {
 }
 
 #[test]
-fn a_number_that_a_float_rounds_gets_a_note() {
+fn only_a_stored_or_given_float_may_round_a_number() {
     let long = "0.12345678901234567891";
     let item = format!(
         r#"{{"id":1,"short":0.30000000000000004,"exact":{long},"free":{long},"rates":[{{"day":{long}}}],"by":{{"a":{long}}}}}"#
     );
     let (sandbox, options) =
         (Sandbox::new(), ["--column=exact=decimal", "--column=free=json", "--column=by=map"]);
-    for result in [first(&sandbox, &item, &options), sandbox.publish("1.jsonl", &item, &[])] {
-        result.fails(
-            0,
-            &[&format!("so {long} in "), "1.jsonl:1 is rounded", "'rates[].day=Text'", "'by[].value=Text'"],
-        );
-        assert_eq!(result.stderr.matches("is rounded").count(), 2, "{result:?}");
-    }
+    first(&sandbox, &item, &options).fails(3, &[&format!("round {long} in "), "'rates[].day=decimal'"]);
+    first(&sandbox, &item.replace(long, "0.5"), &options).succeeds();
+    let result = sandbox.publish("1.jsonl", &item, &[]);
+    result.fails(0, &[&format!("so {long} in "), "1.jsonl:1 is rounded"]);
+    assert_eq!(result.stderr.matches("is rounded").count(), 2, "{result:?}");
     let asked =
         first(&Sandbox::new(), &format!(r#"{{"id":1,"v":{long}}}"#), &["--column=v=Float64"]).succeeds();
     assert!(!asked.stderr.contains("rounded"), "{asked:?}");

@@ -94,13 +94,6 @@ fn a_date_that_is_asked_in_a_wrong_way_gets_a_warning() {
     assert!(!find("from,until=2020-12-31").succeeds().stderr.contains("warning: "));
 }
 
-#[test]
-fn addresses_among_integers_get_the_advice_to_use_their_type() {
-    let published =
-        Sandbox::new().publish("1.csv", "id,at\n1,16777216\n2,16777472\n3,2001:db8::\n", &ROUTE[..2]);
-    assert!(published.succeeds().stderr.contains("at=ip"));
-}
-
 /// Without the label, 10.0.0.0/8 lacked 10.9.9.9 and 10.1.2.3 contained 10.1.2.30, both in silence.
 #[test]
 fn an_address_among_plain_texts_gets_a_warning() {

@@ -133,17 +133,11 @@ fn absent_keys_to_remove_get_a_warning() {
 }
 
 #[test]
-fn a_mark_for_no_value_gets_a_warning_until_it_is_named() {
-    let (sandbox, content) = (Sandbox::new(), format!("{AIRPORTS}LFPG,NAME,NA\n"));
-    let publish = |option| {
-        sandbox.publish("1.csv", &content, &["--type=Airport", "--key=icao", option]).succeeds().stderr
-    };
-    let warning = publish("--dry-run");
-    assert!(
-        warning.contains("column elevation has mostly numbers") && warning.contains("1.csv:4"),
-        "{warning}"
-    );
-    assert!(!publish("--null=NA").contains("mostly numbers"));
+fn a_mark_for_no_value_is_refused_until_it_is_named() {
+    let (sandbox, content) = (Sandbox::new(), format!("{AIRPORTS}LFPG,NAME,?\n"));
+    let publish = |option| sandbox.publish("1.csv", &content, &["--type=Airport", "--key=icao", option]);
+    publish("--dry-run").fails(3, &["1.csv:4: field elevation", "--null"]);
+    publish("--null=?").succeeds();
     assert_eq!(
         sandbox.run("get", &["LFPG"]).json(),
         json!({"icao": "LFPG", "name": "NAME", "elevation": null})
@@ -220,7 +214,7 @@ mod busy {
         publish(rows, &[]).fails(2, &["--key", "--no-key", "unique values: id, icao\n"]);
         publish("a,b\n1,1\n1,2\n2,1\n", &[]).fails(2, &["no single column"]);
         publish(&numbered(0..100_001, "1"), &[]).fails(2, &["in the first 100000 records: icao\n"]);
-        publish(rows, &["--key", "ICAO"]).fails(3, &["`ICAO` does not exist: write `icao`"]);
+        publish(rows, &["--key", "code"]).fails(3, &["`code` does not exist"]);
         assert!(!sandbox.dataset().exists());
         publish(rows, &["--no-key"]).succeeds();
         publish(rows, &["--key", "icao"]).fails(3, &["--drop-type Airport"]);

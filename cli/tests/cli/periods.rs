@@ -128,7 +128,8 @@ fn find_takes_fractions_and_excludes_ends() {
 #[test]
 fn texts_that_are_in_order_get_no_warning() {
     let sandbox = Sandbox::new();
-    sandbox.publish("1.csv", "id,name,day,at,slash\n1,Pot 1,2026-03-04,9:00,1/2/2026\n", &PRICE).succeeds();
+    let content = "id,name,day,at,slash\n1,Pot 1,2026-03-04,9:00,1/2/2026\n";
+    sandbox.publish("1.csv", content, &[PRICE[0], PRICE[1], "--column=slash=Text"]).succeeds();
     assert_eq!(ids(&sandbox, r#"name>A day>2026-01-01 at>"1:00""#), [1]);
     for (filter, warning) in [("day<2026-3-1", "day=date"), ("slash>2026-01-01", "if the day comes first")] {
         assert!(sandbox.run("find", &[filter]).stderr.contains(warning), "{filter}");
@@ -141,7 +142,6 @@ fn periods_that_cannot_be_checked_are_refused() {
         ("1,1,2\n2,2,3", "from,to", 3, "write to:exclusive"),
         ("1,1,2\n2,2,3", "from,to", 3, "write from:exclusive"),
         ("1,1,2\n2,3,4", "to,from", 3, "end before they begin"),
-        ("1,01.01.2025,02.03.2025\n2,03.02.2025,04.02.2025", "from,to", 3, "--column 'to=date(%d.%m.%Y)'"),
         ("1,1,x", "from,to", 2, "the same type"),
         ("1,1,2", "form,to", 2, "did you mean from?"),
         ("1,1,2", "from", 2, "as in sku,from,to"),
@@ -149,6 +149,11 @@ fn periods_that_cannot_be_checked_are_refused() {
         let options = [PRICE[0], PRICE[1], "--no-overlap", rule];
         Sandbox::new().publish("1.csv", &format!("id,from,to\n{rows}\n"), &options).fails(status, &[message]);
     }
+    let lines =
+        r#"{"id":1,"from":"01.01.2025","to":"02.03.2025"}{"id":2,"from":"03.02.2025","to":"04.02.2025"}"#;
+    Sandbox::new()
+        .publish("1.json", lines, &[PRICE[0], PRICE[1], "--no-overlap=from,to"])
+        .fails(3, &["--column 'to=date(%d.%m.%Y)'"]);
 }
 
 #[test]

@@ -159,8 +159,9 @@ mod busy {
         let sandbox = Sandbox::new();
         sandbox.file("airports.csv", "icao,gates\nENGM,2\nESSA,3\nLIRF,pass=on\n");
         let service = start(&sandbox, "producer", &airports(&sandbox));
+        service.logs(r#""pass=on""#);
+        sandbox.file("airports.csv", "icao,gates\nENGM,2\n");
         service.logs("published version 1");
-        assert!(service.log().contains(r#""pass=on""#), "{}", service.log());
         sandbox.file("airports.csv", "icao,gates\ntoken=7,2\ntoken=7,3\n");
         service.logs("version 1 stays until the source changes");
         assert!(service.log().contains("token=7"), "{}", service.log());
@@ -394,10 +395,9 @@ mod busy {
         let sandbox = Sandbox::new();
         sandbox.file("airports.csv", "icao,--widen\nA,1\nB,2\nC,none\n");
         let service = start(&sandbox, "producer", &airports(&sandbox));
-        service.logs("column --widen has mostly numbers");
-        service.logs("if that cell stands for no value, add ");
-        service.logs("--widen=none");
-        service.logs(" to source.nulls");
+        service.logs("field --widen: expected a plain number");
+        service.logs(r#"if it stands for no value, add "--widen=none" to source.nulls"#);
+        sandbox.file("airports.csv", "icao,--widen\nA,1\nB,2\nC,\n");
         service.logs("published version 1");
         for (file, reason) in [
             (

@@ -230,7 +230,7 @@ async fn a_rust_producer_adds_rules_as_validators() {
 
 #[test]
 fn a_number_is_not_compared_with_texts_unless_it_is_quoted() {
-    let content = "id,price\n1,0.00\n2,n/a\n";
+    let content = "id,price\n1,0.00\n2,open\n";
     let sandbox = with("a.csv", content);
     let require = |rule| sandbox.publish("a.csv", content, &["--require", rule]);
     for rule in ["price>0", "price!=0", "Item:price<=9.5"] {

@@ -35,6 +35,7 @@ pub(super) fn dialects() -> Result<Target> {
                 ("quoted-escapes", ..) => options.quoted_escapes = true,
                 ("records", ..) => options.records = Some("items".to_owned()),
                 ("thousands", ..) => options.thousands = true,
+                ("all-rows", ..) => options.all_rows = true,
                 ("short-rows", ..) => options.short_rows = true,
                 (_, Ok(lines), _) => options.skip_lines = lines,
                 (_, _, Ok(encoding)) => options.encoding = Some(encoding),

@@ -20,6 +20,7 @@ producer:
       comment: "#"
       skip_footer: 1
       short_rows: true
+      all_rows: true
       escapes: false
       duplicates: last
       sheet: ""

@@ -20,6 +20,7 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         Advice::AllowZeroFormulas
         | Advice::ColumnAsText(_)
         | Advice::ColumnType { .. }
+        | Advice::AllRows
         | Advice::Comment(_)
         | Advice::DecimalComma
         | Advice::Delimiter

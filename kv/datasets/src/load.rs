@@ -8,7 +8,7 @@ use hollowcast::internal::wire::StructReader;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast_kv_client::{Client, Content, Namespace, Operation};
 use hollowcast_records::ingest::{BytesRead, EncodeOptions, Fault, InputError, MissingFields, Order, Source};
-use hollowcast_records::internal::encode_with_note;
+use hollowcast_records::internal::{encode_with_note, settle_tables};
 
 use crate::analysis::Tally;
 use crate::bulk::write_all;
@@ -31,10 +31,11 @@ pub struct Load {
 
 impl Load {
     /// Reads and checks all records. An error names the file and the line.
-    pub fn check(namespace: &Namespace, sources: Vec<Source>, progress: &dyn Progress) -> Result<Self> {
+    pub fn check(namespace: &Namespace, mut sources: Vec<Source>, progress: &dyn Progress) -> Result<Self> {
         let (mapping, tally) = (Mapping::new(namespace)?, Tally::new());
         let total = sources.iter().map(Source::size).sum::<Result<_, _>>()?;
         progress.stage(Stage { name: "checking the files", unit: Unit::Bytes, total: Some(total) });
+        settle_tables(&mut sources, mapping.schema(), TYPE)?;
         let duplicates =
             read(&mapping, &sources, &|bytes| progress.advance(bytes), |operation| tally.add(&operation))?;
         Ok(Self { mapping, sources, analysis: tally.finish(), duplicates })

@@ -9,7 +9,7 @@ use hollowcast::state::Row;
 
 use super::{ExportError, Exporter, in_batches, values};
 use crate::ingest::json_lines::Value;
-use crate::ingest::{BYTE_ORDER_MARK, Delimiter};
+use crate::ingest::{BYTE_ORDER_MARK, Delimiter, is_comment, is_null_of_database, is_sum, may_be_grouped};
 
 /// The dialect of an export as CSV.
 #[derive(Clone, Copy, Debug)]
@@ -69,10 +69,24 @@ impl Exporter<'_> {
         );
         out.write_all(&header)?;
         let writers: Vec<_> = fields.iter().map(of_field).collect();
+        let header_bytes = header.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&header).len();
+        let is_keyless =
+            self.schema.types().iter().any(|it| it.structure == self.structure && it.key.is_empty());
         let convert = |batch: &[Row<'_>]| {
             let mut text = Vec::new();
             self.for_each_record(batch, |members| {
-                write_row(values(fields, members).zip(writers.iter().copied()), delimiter, &mut text);
+                let cells = values(fields, members).zip(writers.iter().copied());
+                let start = text.len();
+                write_row(cells, delimiter, &mut text);
+                let is_like_header = text.len() - start == header_bytes;
+                if is_like_header || is_keyless {
+                    // A stored key shows `publish` that a row is no heading and no total.
+                    quote_first(&mut text, start, delimiter, |first, is_alone| {
+                        is_like_header && fields.iter().any(|it| it.shown_name().eq_ignore_ascii_case(first))
+                            || is_keyless
+                                && (is_alone && fields.len() > 2 || is_sum(first) || is_comment(first))
+                    });
+                }
             })?;
             Ok(text)
         };
@@ -98,8 +112,29 @@ fn write_row<'v>(values: impl Iterator<Item = (Value<'v>, WriteText)>, delimiter
     out.push(b'\n');
 }
 
+/// Quotes the first value of the row at `start` if it `is_doubtful`, which also learns whether it is the only one.
+fn quote_first(out: &mut Vec<u8>, start: usize, delimiter: u8, is_doubtful: impl Fn(&str, bool) -> bool) {
+    let row = &out[start..out.len() - 1];
+    let Some(first) = row.iter().position(|byte| *byte != delimiter).filter(|at| row[*at] != b'"') else {
+        return;
+    };
+    let end = memchr::memchr(delimiter, &row[first..]).map_or(row.len(), |length| first + length);
+    let is_alone = row[end..].iter().all(|byte| *byte == delimiter);
+    if str::from_utf8(&row[first..end]).is_ok_and(|text| is_doubtful(text, is_alone)) {
+        out.insert(start + end, b'"');
+        out.insert(start + first, b'"');
+    }
+}
+
 fn write_cell(text: &str, delimiter: u8, out: &mut Vec<u8>) {
-    if text.is_empty() || text.bytes().any(|byte| byte == delimiter || matches!(byte, b'"' | b'\r' | b'\n')) {
+    // Without quotes, `publish` would trim the text, or ask whether it is null or has a point between thousands.
+    let is_doubtful = text.trim().len() < text.len()
+        || is_null_of_database(text)
+        || delimiter != b',' && may_be_grouped(text);
+    if is_doubtful
+        || text.is_empty()
+        || text.bytes().any(|byte| byte == delimiter || matches!(byte, b'"' | b'\r' | b'\n'))
+    {
         write_quoted(text, out);
     } else {
         out.extend_from_slice(text.as_bytes());

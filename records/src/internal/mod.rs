@@ -22,7 +22,7 @@ pub use crate::filter::warning::{containing_warning, warning, warnings};
 pub use crate::ingest::encode::BatchEncoder;
 pub use crate::ingest::encode::{ObjectEncoder, encode_with_note, number_bits};
 pub use crate::ingest::folders::{FileSearch, Listing};
-pub use crate::ingest::observe::ObjectObserver;
+pub use crate::ingest::observe::{ObjectObserver, settle_tables};
 pub use crate::publication::declarations::Declarations;
 pub use crate::publication::declared::Declared;
 pub use crate::publication::fed::is_fed_unchecked;

@@ -2,13 +2,14 @@
 
 use std::collections::HashSet;
 
-use hollowcast::Result;
 use hollowcast::advice::{Advice, Message, Term};
 use hollowcast::schema::infer::{Inference, LabelChange};
 use hollowcast::schema::{Logical, Schema, Type};
+use hollowcast::{Error, ErrorKind, Result};
 
 use super::types::TypeInput;
 use super::{Content, InputOptions, OptionsError};
+use crate::ingest::LongNumber;
 
 /// Describes the changes of labels. Refuses a new label in changes, because nothing would check the other records against it.
 pub(super) fn label_notes(type_name: &str, inference: &Inference, content: Content) -> Result<Vec<Message>> {
@@ -32,30 +33,50 @@ pub(super) fn zone_note(input: &TypeInput, column: &str, schema: &Schema) -> Opt
     let label = input.field_in(schema, &column.replace("[]", "")).and_then(|field| field.label);
     let typed = |to: &str| Advice::ColumnType { column: column.to_owned(), to: to.to_owned() };
     (!matches!(label, Some(Logical::Timestamp { .. }))).then(|| {
-        let facts = format!("column {column} of {} has no values that show a time zone, so it gets no type yet; if they have offsets, ", input.name);
-        Message::new(facts) + typed("timestamp(us,utc)") + "; if not, " + typed("timestamp(us)")
+        let facts = format!(
+            "column {column} of {} has no values that show a time zone, so it gets no type yet; ",
+            input.name
+        );
+        Message::new(facts)
+            + typed("timestamp(us,utc)")
+            + " for times with offsets, or "
+            + typed("timestamp(us)")
+            + " for local ones"
     })
 }
 
-/// Shows a number of JSON for each field of floats that rounds one, unless the user has asked for that type.
-pub(super) fn rounding_notes(input: &TypeInput, options: &InputOptions, schema: &Schema) -> Vec<Message> {
+/// Refuses a number of JSON that a new field of floats would round, and shows one for each stored field that does.
+///
+/// A type that the user has given settles it.
+pub(super) fn rounding_notes(
+    input: &TypeInput,
+    options: &InputOptions,
+    schema: &Schema,
+    stored: Option<&Schema>,
+) -> Result<Vec<Message>> {
     let given = options.columns.iter().filter(|given| given.is_for(&input.name));
-    let mut settled: HashSet<_> = given.map(|given| given.column.clone()).collect();
-    let numbers = input.long_numbers.get().into_iter().flat_map(|numbers| &numbers.found);
-    let notes = numbers.filter_map(|number| {
-        let (field, cited) = (input.field_in(schema, &number.path)?, &number.cited);
+    let (mut settled, mut notes) =
+        (given.map(|given| given.column.clone()).collect::<HashSet<_>>(), Vec::new());
+    for LongNumber { path, cited, is_code } in
+        input.long_numbers.get().into_iter().flat_map(|numbers| &numbers.found)
+    {
+        let Some(field) = input.field_in(schema, path) else { continue };
         let rounds = matches!(field.value_type, Type::Float32 | Type::Float64)
             && !field.label.as_ref().is_some_and(Logical::is_decimal);
-        (rounds && settled.insert(field.column.clone())).then(|| {
-            let change = if number.is_code {
-                "becomes a number; if it is a code"
-            } else {
-                "is rounded; to keep all digits"
-            };
-            Message::new(format!("column {} has floats, so {cited} {change}, ", field.column))
-                + Advice::ColumnType { column: field.column, to: "Text".to_owned() }
-                + " and widen the field"
-        })
-    });
-    notes.collect()
+        if !rounds || !settled.insert(field.column.clone()) {
+            continue;
+        }
+        if options.schema.is_none() && stored.is_none_or(|stored| input.field_in(stored, path).is_none()) {
+            let typed = |to: &str| Advice::ColumnType { column: field.column.clone(), to: to.to_owned() };
+            let facts = format!(
+                "column {} would have floats, which round {cited}: to keep all digits, ",
+                field.column
+            );
+            let message = Message::new(facts) + typed("decimal") + "; to store floats, " + typed("Float64");
+            return Err(Error::advising(ErrorKind::Invalid, message));
+        }
+        let change = if *is_code { "becomes a number" } else { "is rounded" };
+        notes.push(format!("column {} has floats, so {cited} {change}", field.column).into());
+    }
+    Ok(notes)
 }

@@ -133,7 +133,7 @@ impl LossCheck<'_> {
         let note = |Zeroed { column, is_nested, given, value, .. }: &Zeroed| {
             format!(
                 "the member {column} of {} is missing in {} of {} {}, and is stored as {value} there, because its \
-                 field cannot be null; write the member if it has another default",
+                 field cannot be null",
                 input.name,
                 given.all - given.count,
                 given.all,

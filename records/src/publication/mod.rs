@@ -32,13 +32,12 @@ mod records;
 mod references;
 mod remedies;
 mod removal;
-mod respelled;
-mod respelled_keys;
 mod rollback;
 mod row_count;
 mod rules;
 mod schema;
 pub(crate) mod stored;
+mod stored_records;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -61,6 +60,7 @@ use known::{known_schema, refuse_new_types, refuse_references};
 use losses::LossCheck;
 use omissions::{VersionOmissions, unused_inclusions};
 use schema::{FoundSchema, SchemaSearch};
+use stored_records::NewestRecords;
 use types::TypeInput;
 
 pub use checks::{Checks, CountLimit, OfType};
@@ -255,20 +255,22 @@ impl Input {
         for input in &mut types {
             input.recall_omissions(&losses.remembered.omissions, stored)?;
             input.refuse_wrong_fills()?;
+            input.recall_spellings(options, &losses.remembered.omissions);
         }
         types.iter_mut().for_each(|input| input.expect(options, known.as_ref(), stored));
         types.iter_mut().for_each(|input| input.choose_partitions(options, known.as_ref(), notice));
         types.iter().filter_map(TypeInput::note_on_unchecked_parts).for_each(notice);
-        for note in types.iter_mut().filter_map(|input| input.skip_titles(losses)) {
-            notice(note.on_one_line().into_data());
-        }
         let search = SchemaSearch { types: &types, options, stored, newest, losses, progress, notice };
         let FoundSchema { schema, widened, empty } = search.find(known).map_err(on_one_line)?;
         types.iter_mut().for_each(|input| input.has_only_schema = empty.contains(&input.name));
         refuse_references(&schema, &options.drop_types)?;
         types.iter_mut().try_for_each(|input| input.read_deletes(&schema))?;
-        let respelled = types.iter().filter_map(|input| input.respelled_columns(options, &schema, newest?));
-        respelled.flatten().for_each(|note| notice(note.on_one_line().into_data()));
+        if let Some(key) = types.iter().find_map(|input| NewestRecords::of(input, newest?)?.padded_deletion())
+        {
+            let problem =
+                format!("the dataset has the key to remove {key:?} only without its spaces: remove them");
+            return Err(hollowcast::Error::new(hollowcast::ErrorKind::Invalid, problem));
+        }
         let omissions = remembered.map(|remembered| {
             let mut all = Vec::new();
             for input in types.iter_mut().filter(|input| !input.sources.is_empty()) {

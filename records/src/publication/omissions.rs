@@ -1,4 +1,6 @@
 //! The columns that a version leaves out: those that the options name, and those that the dataset remembers.
+//!
+//! The dataset remembers the words for null and the spellings of numbers and dates along with them.
 
 use std::collections::BTreeSet;
 
@@ -32,6 +34,10 @@ pub(super) struct TypeOmissions {
     pub(super) is_complete: bool,
     /// The columns that the user wants published.
     included: BTreeSet<String>,
+    /// The words for null that replace the remembered ones.
+    nulls: Option<BTreeSet<String>>,
+    /// The spellings of the columns, as `COLUMN=SPELLING`.
+    pub(super) spellings: BTreeSet<String>,
 }
 
 /// A file, or another dataset.
@@ -62,6 +68,12 @@ impl TypeOmissions {
 
     pub(super) fn contains(&self, column: &str) -> bool {
         self.columns.contains(column)
+    }
+
+    fn respell(&mut self, column: &str, spelling: &str) {
+        let prefix = format!("{column}=");
+        self.spellings.retain(|known| !known.starts_with(&prefix));
+        self.spellings.insert(prefix + spelling);
     }
 
     /// Refuses a part that loses an omitted column and gains another, which may be the same under a new name.
@@ -154,7 +166,11 @@ impl TypeOmissions {
                 remove(list, column);
             }
         }
-        for list in [&mut next.dropped, &mut next.unseen] {
+        next.nulls.0.extend(self.nulls.clone().map(|nulls| (name.clone(), nulls)));
+        if !self.spellings.is_empty() {
+            next.spellings.0.insert(name.clone(), self.spellings.clone());
+        }
+        for list in [&mut next.dropped, &mut next.unseen, &mut next.nulls] {
             list.0.retain(|_, columns| !columns.is_empty());
         }
     }
@@ -221,6 +237,21 @@ impl TypeInput {
         Ok(())
     }
 
+    /// Gives the tables the remembered spellings, and the remembered words for null unless the options have some.
+    pub(super) fn recall_spellings(&mut self, options: &InputOptions, remembered: &Omissions) {
+        self.omissions.spellings = remembered.spellings.get(&self.name).cloned().unwrap_or_default();
+        for given in options.columns.iter().filter(|given| given.is_for(&self.name)) {
+            given.pattern.iter().for_each(|pattern| self.omissions.respell(&given.column, &pattern.written));
+        }
+        if options.nulls.is_empty() {
+            let nulls: Vec<_> = remembered.nulls.get(&self.name).into_iter().flatten().cloned().collect();
+            self.sources = self.sources.drain(..).map(|source| source.with_nulls(&nulls)).collect();
+        } else if !self.is_json() {
+            self.omissions.nulls =
+                Some(options.nulls.iter().filter(|word| !word.is_empty()).cloned().collect());
+        }
+    }
+
     /// Runs [`TypeOmissions::refuse_renamed`] for the inspected files of one of `types`.
     pub(super) fn refuse_renamed_omission(
         &self,
@@ -248,8 +279,11 @@ impl TypeInput {
         })
     }
 
-    /// Notes which omitted columns the inspected files have.
+    /// Notes which omitted columns and which spellings the inspected files have.
     pub(super) fn settle_omissions(&mut self, content: Content) {
+        for (column, spelling) in self.spellings.get().into_iter().flatten() {
+            self.omissions.respell(column, spelling);
+        }
         let seen = self.sources.iter().flat_map(seen_in).filter(|column| self.omissions.contains(column));
         self.omissions.seen = seen.map(str::to_owned).collect();
         let has_columns = self.records.get().is_some_and(|records| !records.members().is_empty());

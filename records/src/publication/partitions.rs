@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hollowcast::advice::{Advice, Message};
+use hollowcast::advice::Message;
 use hollowcast::schema::Schema;
 
 use super::types::TypeInput;
@@ -39,8 +39,9 @@ impl TypeInput {
                     source.origin.partition.push(column.clone());
                 }
             }
+            let nulls = source.nulls().to_vec();
             source.origin.partition.retain_mut(|column| {
-                column.apply_nulls(&options.nulls);
+                column.apply_nulls(&nulls);
                 let is_wanted = !column.is_named || asked.contains(&column.name);
                 let is_kept = has_field(&column.name) || !is_fixed && is_wanted;
                 left_out.extend((!is_kept).then(|| column.name.clone()));
@@ -52,10 +53,8 @@ impl TypeInput {
                 format!("{} has no field for the partition column {name}, so it is left out", self.name)
                     .into()
             } else {
-                let facts = format!(
-                    "the folder {name}=… is part of the given path, so it adds no column; if it is a partition, "
-                );
-                (Message::new(facts) + Advice::ColumnAsText(name)).on_one_line()
+                Message::new(format!("the folder {name}=… is part of the given path, so it adds no column"))
+                    .on_one_line()
             });
         }
     }

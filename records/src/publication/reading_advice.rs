@@ -98,7 +98,7 @@ impl TypeInput {
             if inner.is_sparse() {
                 let count = inner.members().len();
                 let facts = format!(
-                    "column {column} gets {count} fields that are mostly null; if their names are data, "
+                    "column {column} gets {count} fields that are mostly null; to store their names as data, "
                 );
                 notes.push(Message::new(facts) + Advice::ColumnType { column, to: "map".to_owned() });
             } else {

@@ -36,8 +36,9 @@ impl TypeInput {
             }
             InputError::Value { file, field, expected, found, .. } => {
                 self.remedy_for_text(file, field, found, schema).or_else(|| {
+                    // No pattern helps against a given one, or against Spark's calendar.
                     self.pattern_for(field, found.trim_matches('"'), schema)
-                        .filter(|_| !expected.contains('%'))
+                        .filter(|_| !expected.contains('%') && !found.contains("legacy calendar"))
                 })
             }
             _ => None,

@@ -18,13 +18,14 @@ use super::key_advice::key_advice;
 use super::labels::{label_notes, rounding_notes, zone_note};
 use super::losses::LossCheck;
 use super::reading_advice::{missing_omissions, unused_options};
-use super::respelled_keys::respelling_notes;
+use super::stored_records::NewestRecords;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
 use super::untyped_columns::naming_all;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
 use crate::ingest::{
-    ChunkCache, Format, InputError, Outlook, Remarks, Restater, joined, observe_each, observe_partitions,
+    ChunkCache, Format, InputError, Outlook, Remarks, Restater, Source, StoredRecords, joined, observe_each,
+    observe_partitions,
 };
 
 /// Finds the schema for input files.
@@ -87,6 +88,7 @@ impl SchemaSearch<'_> {
             {
                 cache.iter().for_each(|cache| cache.attach(source));
             }
+            let stored = self.newest.and_then(|newest| NewestRecords::of(input, newest));
             let outlook = Outlook {
                 record,
                 key: &input.key_or_known(self.stored),
@@ -99,6 +101,7 @@ impl SchemaSearch<'_> {
                 reads_all: false,
                 notice: &|note| self.tell(note),
                 restater: restater.as_ref(),
+                stored: stored.as_ref().map(|stored| stored as &dyn StoredRecords),
             };
             input.refuse_omitted_key(outlook.key)?;
             input
@@ -108,12 +111,9 @@ impl SchemaSearch<'_> {
                 .for_each(|note| self.tell(note));
             let files = observe_each(&input.sources, &outlook, &bytes_read, remarks);
             remarks.take_notes().into_iter().for_each(|note| self.tell(note.into_data()));
-            input.doubts.get_or_init(|| std::mem::take(&mut remarks.doubts));
-            input.header_lines.get_or_init(|| remarks.header_lines.take());
+            input.spellings.get_or_init(|| std::mem::take(&mut remarks.spellings));
             input.long_numbers.get_or_init(|| std::mem::take(&mut remarks.long_numbers));
             let mut files = files.map_err(|error| input.naming_members(error.into()))?;
-            let respelled = self.newest.and_then(|newest| respelling_notes(input, self.options, newest));
-            respelled.into_iter().flatten().for_each(|note| self.tell(note.into_data()));
             if let Some(restatement) = restater.and_then(|restater| restater.finish(files.len())) {
                 input.restatement.get_or_init(|| restatement);
             }
@@ -195,9 +195,12 @@ impl SchemaSearch<'_> {
                 return Err(InputError::NoRecords { files: input.file_names().join(", ") }.into());
             } else if is_new || !records.members().is_empty() {
                 let inference = self.infer(input, records, schema.as_ref()).map_err(explain)?;
-                if let Some(wrapped) = wrapped.filter(|wrapped| wrapped.is_likely) {
-                    let facts = format!("a whole document becomes one record of {}; ", input.name);
-                    self.tell(Message::new(facts) + wrapped.advice);
+                let is_open = is_new && !input.sources.iter().any(Source::takes_all_rows);
+                if let Some(wrapped) = wrapped.filter(|wrapped| is_open && wrapped.is_likely) {
+                    let facts = format!("a whole document would become one record of {}; ", input.name);
+                    let message =
+                        Message::new(facts) + wrapped.advice + "; if it is a record, " + Advice::AllRows;
+                    return Err(Error::advising(ErrorKind::Invalid, message));
                 }
                 if is_new && input.is_json() {
                     let notes = input.sparse_notes(records, "", self.options, &inference.schema);
@@ -214,10 +217,11 @@ impl SchemaSearch<'_> {
         }
         let nothing = || OptionsError("the dataset has no version to delete from".to_owned());
         let schema = schema.ok_or_else(nothing)?;
-        shapes
-            .iter()
-            .flat_map(|(input, _)| rounding_notes(input, self.options, &schema))
-            .for_each(|note| self.tell(note));
+        for (input, _) in shapes {
+            rounding_notes(input, self.options, &schema, self.stored)?
+                .into_iter()
+                .for_each(|note| self.tell(note));
+        }
         for index in new_types.iter().filter_map(|name| schema.find_type(name)) {
             self.tell(format!("{INFERRED}{}", summary(&schema, index)));
         }

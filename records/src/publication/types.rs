@@ -1,6 +1,6 @@
 //! The input files, grouped by type.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
@@ -10,10 +10,10 @@ use hollowcast::schema::infer::{ColumnLabel, ObjectShape};
 use hollowcast::schema::{Field, Schema, Type, TypeIndex};
 
 use super::column::has_member;
-use super::losses::{Lacking, LossCheck};
+use super::losses::Lacking;
 use super::omissions::TypeOmissions;
 use super::row_count::Notice;
-use super::{ColumnType, Input, InputOptions, OptionsError};
+use super::{ColumnType, Content, Input, InputOptions, OptionsError};
 use crate::filter::values::FieldReader;
 use crate::ingest::{Expected, InputError, KeyParser, LongNumbers, Restatement, Source, read_keys};
 
@@ -46,10 +46,8 @@ pub(super) struct TypeInput {
     is_one_of_several: bool,
     /// The numbers in JSON that a float would round, once the files were inspected.
     pub(super) long_numbers: OnceLock<LongNumbers>,
-    /// The notes on rows and cells with two readings, once the files were inspected.
-    pub(super) doubts: OnceLock<Vec<Message>>,
-    /// The number of lines above the first record, if the inspection has found further header rows.
-    pub(super) header_lines: OnceLock<Option<u64>>,
+    /// The spellings of numbers and dates that the inspected tables have, by their columns.
+    pub(super) spellings: OnceLock<BTreeMap<String, String>>,
     /// The records, if the inspection of the files could compare them with the stored ones.
     pub(super) restatement: OnceLock<Restatement>,
     /// Receives the notes that only the new version shows.
@@ -106,33 +104,16 @@ impl TypeInput {
             expected.key = self.key_or_known(stored.filter(|_| !options.no_key));
         }
         // A type that is replaced loses the spaces around its names.
-        for text in self.stored_texts(stored).filter(|name| is_new && name.trim() == *name) {
-            expected.give(text, &<Type>::Text, None);
-        }
+        let texts = self.stored_texts(stored).filter(|name| is_new && name.trim() == *name);
+        expected.kept_texts = texts.map(str::to_owned).collect();
+        expected.spellings.clone_from(&self.omissions.spellings);
+        expected.has_changes = options.content != Content::Complete;
         for given in options.columns.iter().filter(|given| given.is_for(&self.name)) {
             expected.give(&given.column, &given.value_type, given.label.as_ref().map(ColumnLabel::logical));
             expected.patterns.extend(given.pattern.clone().map(|pattern| (given.column.clone(), pattern)));
         }
         let expected = Arc::new(expected);
         self.sources.iter_mut().for_each(|source| source.expect(Arc::clone(&expected)));
-    }
-
-    /// Skips the titles above the headers of tables, and returns one note on all of them.
-    pub(super) fn skip_titles(&mut self, losses: LossCheck<'_>) -> Option<Message> {
-        let (options, unfilled) = (losses.options, losses.unfilled_columns(&self.name));
-        let is_filled = |field: &str| !unfilled.contains(field);
-        // Unless it needs a key, these options accept any first row as the header.
-        let takes_any_header = |source: &Source| {
-            (options.allow_missing || options.accept_break)
-                && (options.no_key || source.expected().key.is_empty())
-        };
-        let sources = self.sources.iter_mut().filter(|source| !takes_any_header(source));
-        let mut notes = sources.filter_map(|source| source.skip_title(&is_filled));
-        let first = notes.next()?;
-        Some(match notes.count() {
-            0 => first,
-            more => first + format!("; further files with a title: {more}"),
-        })
     }
 
     /// Returns the names of the text fields that the type has in the dataset.

@@ -123,7 +123,7 @@ pub struct SourceConfiguration {
     pub nulls: Vec<String>,
     /// Whether numbers have a decimal comma.
     pub decimal_comma: bool,
-    /// The encoding of text files; none for UTF-8 and UTF-16.
+    /// The encoding of text files; none for UTF-8.
     #[serde(deserialize_with = "optional")]
     pub encoding: Option<Encoding>,
     /// The number of lines above the header.
@@ -139,6 +139,8 @@ pub struct SourceConfiguration {
     pub skip_footer: u64,
     /// Whether rows may lack their last cells.
     pub short_rows: bool,
+    /// Whether rows that look like headings, notes or totals are records.
+    pub all_rows: bool,
     /// Whether backslashes begin escapes.
     pub escapes: bool,
     /// The record that stays of those with one key; none to refuse them.
@@ -220,6 +222,7 @@ impl SourceConfiguration {
         options.comment.clone_from(&self.comment);
         options.skip_footer = self.skip_footer;
         options.short_rows = self.short_rows;
+        options.all_rows = self.all_rows;
         options.escapes = self.escapes;
         options.duplicates = self.duplicates;
         options.sheet = self.sheet.iter().chain(&self.sheets).cloned().collect();

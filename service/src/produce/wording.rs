@@ -17,6 +17,7 @@ pub(super) fn settings(advice: &Advice) -> String {
             format!("set source.allow_missing to store null, or {drop} to remove their fields")
         }
         Advice::AllowShrink => "set checks.allow_shrink".into(),
+        Advice::AllRows => "set source.all_rows".into(),
         Advice::AllowZeroFormulas => "set source.allow_zero_formulas".into(),
         Advice::ChooseType => "set source.type, or write TYPE=FILE in source.files".into(),
         Advice::ColumnType { column, to } => format!("add {:?} to source.columns", format!("{column}={to}")),

@@ -191,7 +191,8 @@ impl Manifest {
     #[must_use]
     pub fn listed_tags(&self) -> Tags {
         let mut tags = self.tags.clone();
-        tags.retain(|tag, _| !super::OMITTED.iter().chain([&super::UNFILLED]).any(|list| list.owns(tag)));
+        let lists = || super::OMITTED.iter().chain(&super::SPELLINGS).chain([&super::UNFILLED]);
+        tags.retain(|tag, _| !lists().any(|list| list.owns(tag)));
         tags.remove(Self::DECLARED_TAG);
         tags.remove(Self::PACKED_TAG);
         tags

@@ -1,4 +1,4 @@
-//! Recognises times, numbers and addresses in fields of plain text, for warnings. No stored value or answer depends on it.
+//! Recognises times, numbers and addresses in fields of plain text, for warnings.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -43,6 +43,8 @@ pub struct ApparentType {
 }
 
 impl ApparentType {
+    /// Common spellings of dates, in the notation of `strftime`.
+    pub const DATES: [&str; 17] = DATES;
     /// The number of records to take a sample from.
     pub const SAMPLED_RECORDS: usize = 1024;
     /// The number of values in a sample.

@@ -46,7 +46,8 @@ impl Site {
     pub(super) async fn with(configure: impl FnOnce(ProducerBuilder) -> ProducerBuilder) -> Self {
         let site = Self::empty();
         site.adopt().await;
-        publish(configure(producer(&site.signing(OWNER)).deltas(Deltas::Rows)), "one").await.unwrap();
+        let first = configure(producer(&site.signing(OWNER)).deltas(Deltas::Rows));
+        Box::pin(publish(first, "one")).await.unwrap();
         site.publish("two").await.unwrap();
         site
     }
@@ -99,7 +100,7 @@ impl Site {
 
     /// Publishes a version as a writer without a state directory.
     pub(super) async fn publish(&self, name: &str) -> Result<()> {
-        publish(producer(&self.signing(OWNER)), name).await
+        Box::pin(publish(producer(&self.signing(OWNER)), name)).await
     }
 
     pub(super) fn host(&self, name: &str) -> Memory {

@@ -82,11 +82,11 @@ const COMMON_OPTIONS: &[&str] = &[
   hollowcast publish ./data/items items.csv --type Item --key id --column price=Float64
   hollowcast publish ./data/items items.csv --widen
   hollowcast publish ./data/items items.csv --fill price=net
-  hollowcast publish ./data/items export.csv --decimal-comma --encoding windows-1252 --skip-lines 2
+  hollowcast publish ./data/items export.csv --encoding windows-1252 --skip-footer 1
   hollowcast publish ./data/zones zone1970.tab --names countries,place,zone,remark --comment '#' --short-rows
   hollowcast publish ./data/items page.json --records result.items --omit links --json-null N/A
   hollowcast publish ./data/stops feed.zip/stops.txt --type Stop --key stop_id
-  hollowcast publish ./data/items items.xlsx --sheet Prices --null stock=NA
+  hollowcast publish ./data/items items.xlsx --sheet Prices --null stock=-
   hollowcast publish ./data/airports cities.csv --type City --key name --new-type
   hollowcast publish ./production/items --from ./staging/items
   hollowcast publish ./production/items --from ./staging/items --from-version 17 --dry-run
@@ -189,7 +189,7 @@ pub(crate) struct Publish {
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER", help_heading = FILES)]
     delimiter: Option<Delimiter>,
-    /// Cell value that means null, such as NA or '\N', or people=NA for one column; can be repeated
+    /// Cell value that means null, such as NA or '\N', or people=NA for one column; can be repeated, and is remembered
     #[arg(long, value_name = "[COLUMN=]CELL", help_heading = FILES)]
     null: Vec<String>,
     #[command(flatten, next_help_heading = FILES)]

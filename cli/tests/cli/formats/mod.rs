@@ -58,8 +58,8 @@ fn nested_values_are_cells_with_json() {
 #[test]
 fn a_delimiter_can_be_given() {
     let sandbox = Sandbox::new();
-    sandbox.publish("a.csv", "id:a,b\n1:2,3\n", &[&NEW[..], &["--delimiter=:"]].concat()).succeeds();
-    assert_eq!(export(&sandbox, &[]), "{\"id\":1,\"a,b\":\"2,3\"}\n");
+    sandbox.publish("a.csv", "id:a,b\n1:x,y\n", &[&NEW[..], &["--delimiter=:"]].concat()).succeeds();
+    assert_eq!(export(&sandbox, &[]), "{\"id\":1,\"a,b\":\"x,y\"}\n");
 }
 
 #[test]

@@ -48,11 +48,12 @@ fn members_are_named_by_paths_and_patterns() {
         assert_eq!(records(&read(&files, path).0), expected);
     }
     read(&files, "feed.zip/1.txt").1.fails(3, &["no such file", "a/1.txt, a/2.txt, notice.txt"]);
-    for other in [&b"id,n\n2,3\n"[..], b"code\nx\n", b"id\n1\n", b"\0\0\0"] {
+    for other in [&b"id,n\n2,3\n"[..], b"code\nx\n", b"id\n1\n"] {
         let refused = read(&[files[0], ("b.txt", other)], "feed.zip").1;
         refused.fails(3, &["(a/1.txt, b.txt)", "feed.zip/a/1.txt"]);
         assert!(!refused.stderr.lines().next().unwrap().contains(" --"), "{refused:?}");
     }
+    read(&[files[0], ("b.txt", b"\0\0\0")], "feed.zip").1.fails(3, &["(a/1.txt, b.txt)", "feed.zip/a/1.txt"]);
 }
 
 #[test]

@@ -44,7 +44,9 @@ fn later_files_and_other_formats_take_the_pattern() {
 
     let (content, pattern) = ("id,day\n1,4.3.2026\n", ["--column=day=date(%d.%m.%Y)"]);
     let (sandbox, _) = first("1.csv", "id,day\n1,2026-03-04\n", &["--column=day=date"]);
-    publish(&sandbox, "2.csv", content, &[]).fails(3, &["2.csv:2", "--column 'day=date(%d.%m.%Y)'"]);
+    publish(&sandbox, "2.jsonl", r#"{"id":1,"day":"4.3.2026"}"#, &[])
+        .fails(3, &["2.jsonl:1", "--column 'day=date(%d.%m.%Y)'"]);
+    is_unchanged(publish(&sandbox, "2.csv", content, &[]));
     is_unchanged(publish(&sandbox, "2.csv", content, &pattern));
     is_unchanged(sandbox.run_with_input("publish", &["--merge", "-", pattern[0]], content));
     publish(&sandbox, "3.csv", content, &["--column=day=date(%m.%d.%Y)"]).succeeds();

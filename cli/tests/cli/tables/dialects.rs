@@ -29,26 +29,25 @@ fn a_known_header_may_have_another_letter_case() {
 #[test]
 fn spaces_that_a_dataset_has_in_its_names_stay() {
     let (sandbox, _) = first("1.jsonl", r#"{"id":1," name":" Assam"}"#, &[]);
-    is_unchanged(publish(&sandbox, "2.csv", "id, name\n1, Assam\n", &[]));
-    reads("id,\" a\",b\n1, x ,y\n", &[], "{'id':1,' a':' x ','b':'y'}", &[]);
+    is_unchanged(publish(&sandbox, "2.csv", "id, name\n1,\" Assam\"\n", &[]));
+    reads("id,\" a\",b\n1, x ,y\n", &[], "{'id':1,' a':'x','b':'y'}", &[]);
 }
 
 #[test]
 fn lines_above_the_header_are_named_and_skipped() {
     let clean = dataset(CLEAN);
-    for (title, lines) in
-        [("Stock list,March,\n,,\n", "2"), ("# 5\" tins; \"new\r", "1"), ("Item,,Values\n", "1")]
-    {
+    for (title, lines) in [("Stock list,March,2026\n", "1"), ("Teas\nItem,,Values\n", "2")] {
         let content = format!("{title}{CLEAN}");
-        let parts = ["2.csv:1", &title[..3], &format!("pass --skip-lines {lines}")];
+        let parts = [&*format!("2.csv:{lines}"), &format!("pass --skip-lines {lines}")];
         first("2.csv", &content, &[]).1.fails(3, &parts);
         publish(&clean, "2.csv", &content, &[]).fails(3, &parts);
         is_clean("2.csv", content.as_bytes(), &["--skip-lines", lines], &clean);
     }
+    is_clean("2.csv", format!("# 5\" tins; \"new\r{CLEAN}").as_bytes(), &["--skip-lines=1"], &clean);
     publish(&clean, "2.csv", format!("a\nb\n{CLEAN}3\n"), &["--skip-lines=2"]).fails(3, &["2.csv:6:"]);
     let keyless = ["--type=Tea", "--no-key"];
     publish(&Sandbox::new(), "1.csv", format!("Teas\n{CLEAN}"), &keyless)
-        .fails(3, &["\"Teas\"", "--skip-lines 1"]);
+        .fails(3, &["1.csv:2", "--skip-lines 1"]);
 }
 
 #[test]
@@ -96,20 +95,6 @@ fn the_headers_of_joined_files_are_no_records() {
 }
 
 #[test]
-fn utf8_under_another_encoding_gets_a_note() {
-    let (sandbox, western) = (dataset(CLEAN), ["--encoding=windows-1252", "--dry-run"]);
-    let late = format!("id,name,stock\n1,{},40\n2,Thé,7\n", "a".repeat(100_000));
-    publish(&sandbox, "2.csv", late, &western)
-        .fails(0, &["2.csv:3: \"Thé\" looks like UTF-8", "--encoding utf-8"]);
-    publish(&sandbox, "2.jsonl", r#"{"id":2,"name":"Thé","stock":7}"#, &western)
-        .fails(0, &["looks like UTF-8"]);
-    let marked = format!("\u{feff}{CLEAN}");
-    for content in [&b"id,name,stock\n2,Th\xe9,7\n"[..], b"id,name,stock\n2,Tea,7\n", marked.as_bytes()] {
-        assert!(!publish(&sandbox, "2.csv", content, &western).succeeds().stderr.contains("UTF-8"));
-    }
-}
-
-#[test]
 fn the_key_of_a_first_file_may_have_another_letter_case() {
     reads("ID,Name\n1,a\n", &[], "{'id':1,'Name':'a'}", &[]);
     reads("ID,id\n1,2\n", &[], "{'ID':1,'id':2}", &[]);
@@ -144,18 +129,20 @@ mod busy {
             (dataset(CLEAN), "\u{feff}id\tname\tstock\r\n1\tAssam, fine\t40\r\n2\tThé\t7\r\n");
         is_clean("excel.txt", &utf16(tabs, u16::to_le_bytes), &[], &clean);
         is_clean("2.tsv", &utf16(tabs, u16::to_be_bytes), &["--encoding=gbk"], &clean);
-        is_clean("2.csv", &utf16(CLEAN, u16::to_le_bytes), &[], &clean);
+        let unmarked = utf16(CLEAN, u16::to_le_bytes);
+        publish(&clean, "2.csv", &unmarked, &[]).fails(3, &["2.csv:1", "--encoding"]);
+        is_clean("2.csv", &unmarked, &["--encoding=utf-16le"], &clean);
         is_clean(
             "2.json",
             &utf16(&RECORDS.replace('\'', "\"").replace("}{", "}\n{"), u16::to_le_bytes),
-            &[],
+            &["--encoding=utf-16le"],
             &clean,
         );
         let western = b"id,name,stock\n1,\"Assam, fine\",40\n2,Th\xe9,7\n";
         is_clean("2.csv", western, &["--encoding", "windows-1252"], &clean);
-        publish(&clean, "2.csv", western, &[]).fails(3, &["2.csv:3: field name", "--encoding windows-1252"]);
+        publish(&clean, "2.csv", western, &[]).fails(3, &["2.csv:3: field name", "--encoding NAME"]);
 
-        let (sandbox, _) = first("1.csv", b"id,name\n1,\x92\x83\n", &["--encoding=cp932"]);
+        let (sandbox, _) = first("1.csv", b"id,name\n1,\x92\x83\n", &["--encoding=shift_jis"]);
         assert_eq!(records(&sandbox), "{'id':1,'name':'茶'}");
         publish(&sandbox, "2.csv", b"id,name\n1,a\x92\n", &["--encoding=shift-jis"])
             .fails(3, &["2.csv:2", "Shift_JIS"]);

@@ -10,10 +10,9 @@ fn json(content: &str, options: &[&str]) -> (Sandbox, RunResult) {
 }
 
 #[test]
-fn a_document_that_becomes_one_record_gets_a_note() {
-    json("{'id':'all','items':[{'id':1},{'id':2}]}", &[]).1.fails(0, &["one record", "--records items"]);
+fn a_document_that_would_become_one_record_is_refused() {
     let keyed = r#"{"a":{"n":1},"b":{"n":2}}"#;
-    publish(&Sandbox::new(), "1.json", keyed, &["--type=T", "--no-key"]).fails(0, &["--records ."]);
+    publish(&Sandbox::new(), "1.json", keyed, &["--type=T", "--no-key"]).fails(3, &["--records ."]);
 }
 
 #[test]

@@ -6,9 +6,7 @@ use crate::support::Sandbox;
 #[test]
 fn a_missing_value_is_no_reason_to_widen() {
     let sandbox = dataset("id,stock\n1,40\n");
-    for (cell, advice) in
-        [("NA", "--null stock=NA"), ("#N/A", "--null 'stock=#N/A'"), ("-", "--null stock=-")]
-    {
+    for (cell, advice) in [("#N/A", "--null 'stock=#N/A'"), ("-", "--null stock=-")] {
         let refused = publish(&sandbox, "2.csv", format!("id,stock\n1,40\n2,{cell}\n"), &[]);
         refused.fails(3, &["2.csv:3: field stock", &format!("\"{cell}\""), advice]);
         assert!(!refused.stderr.contains("--widen"), "{refused:?}");
@@ -23,7 +21,7 @@ fn a_missing_header_is_named() {
     }
     first("1.csv", "land,2020,2021\na,1,2\n", &[]).1.fails(3, &["the key column `id` does not exist"]);
     publish(&Sandbox::new(), "1.csv", "1,a\n2,b\n", &["--type=T", "--no-key"])
-        .fails(0, &["the header is missing"]);
+        .fails(3, &["the header is missing"]);
 }
 
 #[test]
@@ -44,10 +42,9 @@ fn rows_that_are_no_records_of_their_own_are_counted() {
 }
 
 #[test]
-fn an_empty_column_and_a_row_of_sums_get_a_note() {
+fn an_empty_column_gets_a_note() {
     reads("id,remark\n1,\n", &[], "{'id':1}", &["--column remark=Text"]);
     reads("id,remark\n1,\n", &["--column=remark=Text"], "{'id':1,'remark':null}", &[]);
-    first("1.csv", "id,n\na,1\nb,2\nTotal,3\n", &[]).1.fails(0, &["1.csv:4", "\"Total\" counts as a record"]);
 }
 
 #[test]

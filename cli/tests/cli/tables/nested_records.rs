@@ -60,17 +60,16 @@ fn the_header_of_each_page_is_skipped() {
 }
 
 #[test]
-fn what_may_be_a_record_or_a_header_gets_a_note() {
-    for (content, note) in [
-        ("{'in':[['id','Indonesian','n/a'],['de','German','5']]}", "counts as a record"),
-        ("{'in':[['basic','free','unlimited'],['pro','1','2']]}", "--names basic,free,unlimited"),
-        ("{'in':[['id','a','b'],['x','1','2']]}{'in':[['p','q','r'],['y','4','3']]}", "--names p,q,r"),
-        ("{'sort':['id','b','a'],'in':[['x',2,1]]}", "--names id,b,a"),
-        ("{'columns':['id','sell','buy'],'in':[['x',2,1]]}", "--names id,sell,buy"),
+fn what_may_be_a_record_or_a_header_is_refused() {
+    for (content, names) in [
+        ("{'in':[['id','Indonesian','n/a'],['de','German','5']]}", "id,Indonesian,n/a"),
+        ("{'in':[['basic','free','unlimited'],['pro','1','2']]}", "basic,free,unlimited"),
+        ("{'in':[['id','a','b'],['x','1','2']]}{'in':[['code','q','r'],['y','4','3']]}", "code,q,r"),
     ] {
-        json(content, "--names=id,a,b --records=in").1.fails(0, &[note]);
+        json(content, "--names=id,a,b --records=in").1.fails(3, &[&format!("--names {names}"), "--all-rows"]);
+        let sandbox = json(content, "--names=id,a,b --records=in --all-rows").0;
+        sandbox.run("get", &[names.split(',').next().unwrap()]).succeeds();
     }
-    json("[['id','Assam'],['price','5']]", "--names=id,a --records=.").1.fails(0, &["counts as a record"]);
     reads("{'fields':['id','a'],'in':[['a',1]]}", "--names=id,a --records=in", "{'id':'a','a':1}");
 }
 

@@ -92,7 +92,7 @@ mod busy {
     #[test]
     fn a_stored_error_has_no_omitted_value() {
         let cases = [
-            (format!("echo 1,{SALARY},6"), "source.command:1: a row or a value is invalid"),
+            (format!("echo {SALARY},1,6"), "source.command:1: a row or a value is invalid"),
             (format!("echo id,salary,n; echo 1,5,x{SALARY}"), "source.command:2: a value does not fit"),
             (format!("echo id,x{SALARY},n; echo 1,5,6"), "source.command: the input does not fit"),
             (format!("echo {SALARY} >&2; exit 7"), "source.command failed with exit status: 7;"),

@@ -22,27 +22,6 @@ fn records_with(sandbox: &Sandbox, name: &str, content: &str, options: &[String]
 }
 
 #[test]
-fn one_note_leaves_out_all_further_header_rows() {
-    let content = "id,net (dry),rate\nUnits,g,1/h\n[0],net_g,rate_h\na,1,0.5\nb,2,1.5\n";
-    let expected = "{'id':'a','net (dry)':1,'rate':0.5}{'id':'b','net (dry)':2,'rate':1.5}";
-    let (sandbox, result) = first("1.csv", content, &[]);
-    result.fails(0, &[r#"1.csv:2: the rows "Units", "[0]""#]);
-    assert_eq!(result.stderr.matches("1.csv").count(), 1, "{result:?}");
-    assert!(records(&sandbox).contains("{'id':'Units','net (dry)':'g','rate':'1/h'}"));
-    let mut options = pasted(&result, "pass ");
-    assert_eq!(records_with(&Sandbox::new(), "1.csv", content, &options), expected);
-    options.extend(pasted(&result, "also pass "));
-    assert_eq!(records_with(&sandbox, "1.csv", content, &options), expected);
-    let with_gaps = first("1.csv", format!("{content}c,3,NA\nd,NA,4\n"), &[]).1;
-    assert_eq!(pasted(&with_gaps, "pass "), options[..4]);
-    assert!(!with_gaps.stderr.contains("--null"), "{with_gaps:?}");
-    for row in ["x,NA,-", "x,unknown,unknown", "x,5 g,6 g", "x,few,7", "x,<1,<2"] {
-        let result = first("1.csv", format!("id,a,b\n{row}\ny,1,2\nz,3,4\n"), &[]).1;
-        assert!(!result.succeeds().stderr.contains("--skip-lines"), "{row}");
-    }
-}
-
-#[test]
 fn one_refusal_names_all_columns_of_mixed_types() {
     let lines = "{'id':1,'a b':'none','n':'NA','o':{'l':[null]}}\n{'id':2,'a b':['x'],'n':5,'o':{'l':[1]}}\n\
                  {'id':3,'a b':'y','n':'-','o':{'l':[]}}";

@@ -34,15 +34,12 @@ fn a_key_is_made_of_names_and_periods_and_not_of_amounts() {
 
 #[test]
 fn a_command_keeps_each_given_option() {
-    let (table, expected) = ("Prices\nid|n\na|1\nb|-\na|1\n", "{'id':'a','n':1}{'id':'b','n':null}");
+    let (table, expected) = ("id|n\na|1\nb|NA\na|1\n", "{'id':'a','n':1}{'id':'b','n':null}");
     for (given, end) in [
         (&["--key", "id"][..], "--duplicates first"),
         (&["--duplicates=last", "--message", "it's new"], "--key id"),
-        (&["--skip-lines", "1", "--null=-", "--tag=a=b"], "--key id --duplicates first"),
-        (
-            &["--delimiter", "|", "--column", "n=Int8", "--null=n=-", "--type=T"],
-            "--key id --duplicates first",
-        ),
+        (&["--null=-", "--tag=a=b"], "--key id --duplicates first"),
+        (&["--delimiter", "|", "--column", "n=Int8", "--type=T"], "--key id --duplicates first"),
     ] {
         proposes("1.csv", table, given, end, expected);
     }
@@ -73,7 +70,7 @@ fn columns_keys_and_cells_are_not_taken_for_secrets() {
     first("1.jsonl", lines, &[]).1.fails(3, &["pass --json-null per_token=N/A", r#"{"id":"user:ann@a""#]);
     first("1.csv", "id,n\nuser:ann@a,1\nuser:ann@a,2\n", &[]).1.fails(3, &["key user:ann@a;"]);
     let result = first("1.csv", "id,per_token\n1,2\n2,3\n3,pass=on\n", &[]).1;
-    result.fails(0, &[r#""pass=on""#, "--null per_token=pass=on"]);
+    result.fails(3, &[r#""pass=on""#, "--null per_token=pass=on"]);
     dataset("id,per_token\n1,2\n").run("find", &["per_token=x"]).fails(2, &["per_token=x"]);
 }
 
@@ -177,26 +174,9 @@ fn both_ends_of_a_band_become_decimals_if_a_fraction_is_in_the_key() {
     proposes("1.csv", "id\n1.10\n", &["--key=id"], "--column id=Text", "{'id':'1.10'}");
 }
 
-mod busy {
-    use super::*;
-
-    #[test]
-    fn tables_get_their_layout() {
-        let named = "{'id':'a','n':1}{'id':'b','n':2}";
-        for (content, end, expected) in [
-            ("Prices\nof March\n\nid;n\na;1\nb;2\n", "--skip-lines 3 --key id", named),
-            ("# Prices\n#id\tn\na\t1\nb\t2\n", "--comment '#' --names id,n --key id", named),
-            ("id,n\n--,-\na,1\nb,2\n", "--names id,n --skip-lines 2 --key id", named),
-            ("id n\na 1\nb 2\n", "--delimiter ' ' --key id", named),
-            ("id,n\na,1\nb,2\n(2 rows)\n", "--skip-footer 1 --key id", named),
-            ("id,n\na,1\nb,2\na,1\n", "--key id --duplicates first", named),
-            ("a,1\nb,2\n", "--key column1", "{'column1':'a','column2':1}{'column1':'b','column2':2}"),
-            ("id,n,m\na,NA\nb,1,2\n", "--key id", "{'id':'a','n':null,'m':null}{'id':'b','n':1,'m':2}"),
-            ("id,w,h\nunit,kg,cm\na,1,2\n", "--skip-lines 2 --key id", "{'id':'a','w':1,'h':2}"),
-            ("\"w\",\"h\"\n\"a\",1,2\n", "--names row,w,h --key row", "{'row':'a','w':1,'h':2}"),
-            ("w,n\n0.5,7\n", "--no-key", "{'w':0.5,'n':7}"),
-        ] {
-            proposes("1.csv", content, &[], end, expected);
-        }
-    }
+#[test]
+fn tables_get_their_key() {
+    let named = "{'id':'a','n':1}{'id':'b','n':2}";
+    proposes("1.csv", "id,n\na,1\nb,2\na,1\n", &[], "--key id --duplicates first", named);
+    proposes("1.csv", "w,n\n0.5,7\n", &[], "--no-key", "{'w':0.5,'n':7}");
 }

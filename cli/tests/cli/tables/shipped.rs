@@ -39,10 +39,7 @@ fn names_stand_for_a_header_or_replace_it() {
     is_clean("1;Assam;40\n2;Sencha;\n", &[names]);
     is_clean("No.,Tea,Tins\n1,Assam,40\n2,Sencha,\n", &[names, "--skip-lines=1"]);
     is_clean(&CLEAN.replace("id,", "ID,"), &[names]);
-    first("1.csv", "No.,Tea,Tins\n1,Assam,40\n", &[names])
-        .1
-        .fails(0, &["1.csv:1", "like a header", "--skip-lines 1"]);
-    first("1.csv", "code,name\na,b\n", &["--names=id,name"]).1.fails(0, &["like a header", "--skip-lines 1"]);
+    first("1.csv", "No.,Tea,Tins\n1,Assam,40\n2,Mate,7\n", &[names]).1.fails(3, &["1.csv:1", "\"Tins\""]);
     first("1.csv", "1,Assam,40\n", &["--names=id,name"]).1.fails(3, &["1.csv:1", "one name for each cell"]);
     for content in ["1,Assam\n2,Sencha\n", "a,Assam\nb,Sencha\n"] {
         first("1.csv", content, &[]).1.fails(3, &["--names"]);
@@ -53,7 +50,7 @@ fn names_stand_for_a_header_or_replace_it() {
 #[test]
 fn a_repeated_name_gets_a_number() {
     let content = "id,unit,unit,unit_2\n1,EUR,kg,x\n";
-    reads(content, &[], "{'id':1,'unit':'EUR','unit_3':'kg','unit_2':'x'}", &["unit_3", "--names"]);
+    reads(content, &[], "{'id':1,'unit':'EUR','unit_3':'kg','unit_2':'x'}", &["unit_3"]);
     let again = publish(&dataset(content), "2.csv", content, &[]);
     assert_eq!(again.stderr, "");
     is_unchanged(again);
@@ -63,15 +60,15 @@ fn a_repeated_name_gets_a_number() {
 fn comments_are_skipped_anywhere() {
     let content = "# Stock; 5\" tins\n#\nid,name,stock\n1,Assam,40\n#3,\"Mate,1\n2,Sencha,\n# end";
     is_clean(content, &["--comment=#"]);
-    first("1.csv", content, &[]).1.fails(3, &["1.csv:1", "--comment '#'"]);
-    first("1.csv", "// list\n1,a\n", &[]).1.fails(3, &["--comment //", "--names"]);
+    first("1.csv", content, &[]).1.fails(3, &["1.csv:5", "--comment '#'"]);
+    first("1.csv", "// list\n1,a\n", &[]).1.fails(3, &["--names"]);
     first("1.csv", format!("{CLEAN}# sold out\n3,Mate,0\n"), &[]).1.fails(3, &["1.csv:4", "--comment '#'"]);
     reads("id,a\n\"#1\",\"x\n# y\"\n", &["--comment=#"], r"{'id':'#1','a':'x\n# y'}", &[]);
     first("1.csv", "#\nid,a\n#\n1\n", &["--comment=#"]).1.fails(3, &["1.csv:4"]);
 }
 
 #[test]
-fn comments_after_values_are_shown_or_removed() {
+fn comments_after_values_are_removed_on_request() {
     is_clean(
         "id,name,stock // \"tins\r\n1,Assam,\"40\"\t // a, b\r\n\t// none\r\n2,Sencha, //",
         &["--comment=//", "--inline-comments"],
@@ -79,16 +76,15 @@ fn comments_after_values_are_shown_or_removed() {
     let list = "id\n\"a # b\"\nc d # why\n";
     reads(list, &["--inline-comments"], "{'id':'a # b'}{'id':'c d'}", &[]);
     for options in [&["--comment=#"][..], &[]] {
-        reads(list, options, "{'id':'a # b'}{'id':'c d # why'}", &["1.csv:3", "--inline-comments"]);
+        reads(list, options, "{'id':'a # b'}{'id':'c d # why'}", &[]);
     }
-    first("1.csv", "id\na#why\n", &["--comment=#"]).1.fails(0, &["1.csv:2", "a line of its own"]);
 }
 
 #[test]
-fn thousands_separators_are_shown_or_removed() {
+fn a_given_decimal_point_holds_for_all_columns() {
     let content = "id,price,text\n1,\"1,234.50\",\"1,000\"\n2,7,\"1,2\"\n";
-    first("1.csv", content, &[]).1.fails(0, &["column price", "--thousands"]);
-    let sandbox = first("1.csv", content, &["--thousands"]).0;
+    first("1.csv", content, &["--thousands"]).1.fails(3, &["1.csv:3: field text", "--column text=Text"]);
+    let sandbox = first("1.csv", content, &["--thousands", "--column=text=Text"]).0;
     assert_eq!(records(&sandbox), "{'id':1,'price':1234.5,'text':'1,000'}{'id':2,'price':7.0,'text':'1,2'}");
 }
 

@@ -16,11 +16,11 @@ fn a_header_below_a_title_may_have_changed_columns() {
 }
 
 #[test]
-fn without_a_key_only_a_refused_title_is_skipped() {
+fn without_a_key_the_fields_show_the_header() {
     let (sandbox, titled) = (Sandbox::new(), "Teas,\na,b\n1,2\n");
     publish(&sandbox, "1.csv", "a,b\n1,2\n", &["--type=T", "--no-key"]).succeeds();
     is_unchanged(publish(&sandbox, "2.csv", titled, &[]));
-    publish(&sandbox, "2.csv", titled, &["--allow-missing"]).fails(0, &["new column Teas"]);
+    is_unchanged(publish(&sandbox, "2.csv", titled, &["--allow-missing"]));
 }
 
 mod busy {
@@ -46,15 +46,12 @@ mod busy {
     #[test]
     fn a_row_that_may_be_no_title_is_refused() {
         let clean = dataset(CLEAN);
-        for above in
-            ["C1,Assam,3", "C1,,", "Tea,,Shop", ",,Shop", "Stock list\nid,name,stock", "# Stock list"]
-        {
+        for above in ["C1,Assam,3", "Tea,,Shop"] {
             let content = format!("{above}\n{CLEAN}");
             first("1.csv", &content, &[]).1.fails(3, &["1.csv:1"]);
             publish(&clean, "2.csv", &content, &[]).fails(3, &["2.csv:1"]);
         }
-        publish(&clean, "2.csv", "Teas\nid,name\nA7,a\n", &["--allow-missing"]).fails(3, &["--skip-lines 1"]);
         first("1.csv", "de\nid\nfr\n", &[]).1.fails(3, &["1.csv:1"]);
-        first("1.csv", "Report\nid,4711\nA7,40\n", &[]).1.fails(3, &["1.csv:1"]);
+        first("1.csv", "Report\nid,4711\nA7,40\n", &[]).1.fails(3, &["1.csv:2"]);
     }
 }

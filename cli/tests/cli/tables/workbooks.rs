@@ -103,8 +103,8 @@ fn numbers_keep_their_value_and_times_become_iso_text() {
         r#"1|0.30000000000000004|'1.10|1:46085|2:46085|2:0.25|3:1.5104166666666667|<c t="b"><v>1</v></c>"#,
         "2|1e300|'12|1:61|2:46085.212581018517|2:0.5000057870370370||",
     ];
-    let (sandbox, result) = first("1.xlsx", sheet(&cells), &[]);
-    result.fails(0, &["column code is Text", "--column code=Float64"]);
+    first("1.xlsx", sheet(&cells), &[]).1.fails(3, &["field code", "--column code=Float64"]);
+    let sandbox = first("1.xlsx", sheet(&cells), &["--column=code=Text"]).0;
     let [one, two] = ["1", "2"].map(|key| sandbox.run("get", &[key]).json());
     let expected = serde_json::json!([
         {"id": 1, "n": 0.1 + 0.2, "code": "1.10", "day": "2026-03-04", "at": "2026-03-04T00:00:00", "time": "06:00:00",
@@ -153,10 +153,12 @@ fn a_sheet_may_have_margins_titles_and_numbers_as_text() {
 }
 
 #[test]
-fn a_sheet_is_chosen_by_its_name() {
+fn a_sheet_is_chosen_by_the_key_or_by_its_name() {
     let content = workbook(&[("Empty", ""), ("Old", &rows(&["id", "1"])), ("New", &rows(&["id", "2"]))], "");
-    let (sandbox, result) = first("1.xlsx", &content, &[]);
-    result.fails(0, &["reading the sheet \"Old\", not \"New\"", "--sheet"]);
+    first("1.xlsx", &content, &[]).1.fails(3, &["both sheets \"Old\" and \"New\"", "--sheet"]);
+    let covered = workbook(&[("Cover", &rows(&["Read me"])), ("Old", &rows(&["id", "1"]))], "");
+    let (sandbox, result) = first("1.xlsx", covered, &[]);
+    result.fails(0, &["reading the sheet \"Old\", not \"Cover\""]);
     assert_eq!(records(&sandbox), "{'id':1}");
     assert_eq!(publish(&sandbox, "1.xlsx", &content, &["--sheet=new"]).succeeds().stderr, "");
     assert_eq!(records(&sandbox), "{'id':2}");
@@ -165,15 +167,11 @@ fn a_sheet_is_chosen_by_its_name() {
 }
 
 #[test]
-fn a_sheet_omits_columns_and_shows_a_record_in_its_footer() {
-    let (sandbox, result) = first(
-        "1.xlsx",
-        sheet(&["id|cost|name", "1|5|Assam", "2|6|Mate"]),
-        &["--skip-footer=1", "--omit=cost"],
-    );
-    result.fails(0, &["1.xlsx:3", "skip fewer lines"]);
-    assert!(!result.stderr.contains("Mate"), "{result:?}");
-    assert_eq!(records(&sandbox), "{'id':1,'name':'Assam'}");
+fn a_sheet_omits_columns_and_keeps_a_stored_record_out_of_its_footer() {
+    let content = sheet(&["id|cost|name", "1|5|Assam", "2|6|Mate"]);
+    let sandbox = first("1.xlsx", &content, &["--omit=cost"]).0;
+    publish(&sandbox, "2.xlsx", &content, &["--skip-footer=1"]).fails(3, &["2.xlsx:3", "skip fewer lines"]);
+    assert_eq!(records(&sandbox), "{'id':1,'name':'Assam'}{'id':2,'name':'Mate'}");
 }
 
 mod busy {

@@ -8,7 +8,8 @@ use hollowcast::producer::{Memory, Writer};
 use hollowcast::{Error, ErrorKind, Producer, Store};
 
 use super::{csv, first_type, inferred, observed};
-use crate::ingest::{Delivery, EncodeOptions, deliver};
+use crate::ingest::values::encode::deliver;
+use crate::ingest::{Delivery, EncodeOptions};
 
 /// Delivers the ids 0 to 99, of which 40 has a long name and `misfit` is no number. Returns those that the sink accepted, and the error.
 async fn delivered(refused: u64, misfit: u64) -> (Vec<u64>, String) {

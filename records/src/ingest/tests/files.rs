@@ -5,8 +5,10 @@ use std::io::Write as _;
 use hollowcast::error::{Classify, ErrorKind};
 use proptest::prelude::*;
 
-use super::super::table::{Dialect, RowCutter, Rows};
 use super::*;
+use crate::ingest::bytes::Dialect;
+use crate::ingest::bytes::RowCutter;
+use crate::ingest::rows::Rows;
 
 /// Returns the number of rows, and `name:line` for the first value of each column.
 fn places(source: Source) -> String {

@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 use serde_json::{Map, Value, json};
 
-use super::super::json_lines::tests::parsed;
 use super::*;
+use crate::ingest::rows::json_lines::tests::parsed;
 
 /// Whether two values are equal, if a missing member equals null and 1 equals 1.0.
 fn same(one: &Value, other: &Value) -> bool {

@@ -13,8 +13,6 @@ pub(super) enum Amendment {
     Advised(Advice),
     /// The names of the columns.
     Names(Vec<String>),
-    /// Spaces separate the cells.
-    Spaces,
 }
 
 /// All options that settle how a file is read.
@@ -122,7 +120,6 @@ impl Attempt {
                 return None;
             }
             Amendment::Names(names) => self.text.names.clone_from(names),
-            Amendment::Spaces => self.delimiter = " ".parse().ok(),
         }
         self.amendments.push(amendment);
         Some(())
@@ -146,7 +143,6 @@ impl Attempt {
         let Self { options, text, .. } = self;
         let has_type =
             column_of(&advice).is_some_and(|column| options.columns.iter().any(|it| it.column == column));
-        let has_plain_quotes = !(text.escapes || text.quoted_escapes || text.no_quotes);
         match advice {
             Advice::ColumnAsText(column) if !has_type => {
                 options.columns.push(format!("{column}=Text").parse().ok()?);
@@ -154,21 +150,12 @@ impl Attempt {
             Advice::ColumnType { column, to } if !has_type => {
                 options.columns.push(format!("{column}={to}").parse().ok()?);
             }
-            Advice::Comment(prefix) if text.comment.is_none() => text.comment = Some(prefix),
             Advice::Duplicates => text.duplicates = Some(Duplicates::First),
-            Advice::Encoding(name) => text.encoding = Some(name.parse().ok()?),
-            Advice::Escapes if has_plain_quotes => text.escapes = true,
-            Advice::InlineComments => text.inline_comments = true,
             Advice::JsonNull(word) => text.json_nulls.push(word),
-            Advice::NoQuotes if has_plain_quotes => text.no_quotes = true,
-            Advice::NullWord(word) => options.nulls.push(word),
             Advice::Omit(column) => text.omit.push(column),
-            Advice::QuotedEscapes if has_plain_quotes => text.quoted_escapes = true,
             Advice::Records(path) => text.records = Some(path),
             Advice::RecordsKey(field) => text.records_key = Some(field),
             Advice::ShortRows => text.short_rows = true,
-            Advice::SkipFooter(lines) => text.skip_footer = lines,
-            Advice::SkipLines(lines) => text.skip_lines = lines,
             Advice::Term(Term::Type(name)) => options.type_name = Some(name),
             _ => return None,
         }

@@ -9,7 +9,7 @@ use super::attempt::Amendment;
 pub type FlagAndValue = (&'static str, Option<String>);
 
 /// The flags that may be given several times.
-pub(super) const REPEATABLE: [&str; 4] = ["--column", "--null", "--json-null", "--omit"];
+pub(super) const REPEATABLE: [&str; 3] = ["--column", "--json-null", "--omit"];
 
 /// The flags that settle the key.
 pub(super) const KEY_FLAGS: [&str; 2] = ["--key", "--no-key"];
@@ -23,7 +23,6 @@ impl Amendment {
             Self::Advised(Advice::Term(Term::Type(name))) => ("--type", name.clone()),
             Self::Advised(advice) => return advice.option(),
             Self::Names(names) => ("--names", names.join(",")),
-            Self::Spaces => ("--delimiter", " ".to_owned()),
         };
         Some((flag, Some(value)))
     }

@@ -2,7 +2,7 @@
 //!
 //! Nothing is published. The options include guesses, so the user gets them together with their result.
 //! A guess only adds an option: it never changes a given one, and never leaves out a file.
-//! If rows or cells have two readings, the user gets the notes on them instead of options.
+//! If the rows or cells of a table have two readings, the user gets that refusal instead of options.
 
 mod attempt;
 mod command_line;
@@ -19,8 +19,7 @@ use hollowcast::tools::json::JsonPrinter;
 use super::key_advice::KeySample;
 use super::{Input, Records, Typed};
 use crate::ingest::{
-    ENTRIES, Expected, Format, Layout, Source, Suggestion, has_two_readings, is_null_word, key_field,
-    row_names, skipped_members,
+    ENTRIES, Expected, Format, InputError, Source, Suggestion, key_field, row_names, skipped_members,
 };
 use attempt::Amendment;
 pub use attempt::Attempt;
@@ -32,7 +31,7 @@ const MAX_ATTEMPTS: usize = 12;
 /// A file with more records gets no proposal, which bounds time and memory.
 const MAX_RECORDS: usize = 500_000;
 
-/// Number of skipped parts of a file, or of doubts, that a proposal names.
+/// Number of skipped parts of a file that a proposal names.
 const SHOWN: usize = 10;
 
 /// Opens a file, or the files of an archive.
@@ -50,7 +49,7 @@ pub struct Proposal {
     pub repeated: usize,
     /// The first record, as JSON.
     pub first: String,
-    /// A note on a further option, on which only the user can decide.
+    /// The refusal on which only the user can decide.
     pub note: Option<Message>,
     /// The members of the document that are not read. A long list ends with `…`.
     pub skipped: Vec<String>,
@@ -95,24 +94,23 @@ impl Attempt {
         if source.is_json() && Suggestion::of(&source).is_some_and(|it| it.advice.advice().next().is_none()) {
             return None;
         }
-        let layout = self.follow_layout(&source).unwrap_or_default();
-        if layout.is_ambiguous {
-            return None;
-        }
         if seeks_key {
             self.set_key(Vec::new());
         }
         for _ in 0..MAX_ATTEMPTS {
             let result = match self.prepare(open) {
-                Ok((records, notes)) if self.follow_notes(&records, &notes, &layout) => continue,
-                result => result.and_then(|(records, notes)| {
+                Ok((records, notes)) if self.follow_notes(&records, &notes) => continue,
+                result => result.and_then(|(records, _)| {
                     self.rules.refuse_misfits(&records.schema)?;
-                    Ok((sample_of(&records)?, records, notes))
+                    Ok((sample_of(&records)?, records))
                 }),
             };
-            let (sample, records, notes) = match result {
+            let (sample, records) = match result {
                 Ok(found) => Some(found).filter(|(sample, ..)| sample.is_complete && sample.records > 0)?,
-                Err(error) if self.doubts_rows(&error.message(), open) => {
+                Err(error)
+                    if !source.is_json()
+                        && matches!(error.downcast_ref(), Some(InputError::Advised { .. })) =>
+                {
                     return Some(Proposal::undecided(error.message()));
                 }
                 Err(error) => {
@@ -123,7 +121,7 @@ impl Attempt {
             let key = if seeks_key || !self.key().is_empty() { sample.best(self.key()) } else { None };
             let key = key.unwrap_or_default();
             if key == self.key() {
-                return self.into_proposal(&sample, &records, notes);
+                return self.into_proposal(&sample, &records);
             } else if self.has_given_key() {
                 return None;
             }
@@ -143,22 +141,11 @@ impl Attempt {
         None
     }
 
-    /// Whether an error advises to read or to skip rows that may or may not be records.
-    fn doubts_rows(&self, message: &Message, open: Open<'_>) -> bool {
-        let is_clear = |file: &Typed<Source>| file.value.is_json() || !has_two_readings(&file.value);
-        message.advice().any(|advice| matches!(advice, Advice::ShortRows | Advice::SkipFooter(_)))
-            && !self.sources(open).is_ok_and(|files| files.iter().all(is_clear))
-    }
-
-    fn into_proposal(
-        mut self,
-        sample: &KeySample,
-        records: &Records,
-        notes: Vec<Message>,
-    ) -> Option<Proposal> {
-        let doubts = records.types[0].doubts.get().into_iter().flatten().take(SHOWN).cloned();
-        if let Some(note) = doubts.reduce(|all, next| all + "; " + next) {
-            return Some(Proposal::undecided(note));
+    fn into_proposal(mut self, sample: &KeySample, records: &Records) -> Option<Proposal> {
+        // A first row with unnamed columns may be a title.
+        let columns = records.types[0].records.get()?.members();
+        if !records.types[0].is_json() && columns.iter().skip(1).any(|column| column.name.is_empty()) {
+            return None;
         }
         let (repeated, mut first) = (sample.records - sample.distinct(), Vec::new());
         if repeated > 0 && !self.key().is_empty() {
@@ -168,15 +155,9 @@ impl Attempt {
             (records.schema.types().first()?.structure, StructReader::root(&sample.first).ok()?);
         JsonPrinter::new(&records.schema).print(structure, record, &mut first).ok()?;
         let first = String::from_utf8(first).ok()?;
-        let is_open = |it: &Advice| match it {
-            Advice::DecimalComma | Advice::Thousands | Advice::NullWord(_) => true,
-            Advice::ColumnType { to, .. } => to == "Float64" || to == "decimal",
-            _ => false,
-        };
-        let note = notes.into_iter().find(|note| note.advice().any(is_open));
         let skipped = skipped_members(&records.types[0].sources[0], SHOWN + 1).ok()?;
         let (options, records) = (self.added_options(), sample.distinct());
-        (!options.is_empty()).then_some(Proposal { options, records, repeated, first, note, skipped })
+        (!options.is_empty()).then_some(Proposal { options, records, repeated, first, note: None, skipped })
     }
 
     fn sources(&self, open: Open<'_>) -> Result<Vec<Typed<Source>>> {
@@ -198,23 +179,6 @@ impl Attempt {
         Ok((records, notes.into_inner()))
     }
 
-    fn follow_layout(&mut self, source: &Source) -> Option<Layout> {
-        let layout = (!source.is_json()).then(|| Layout::of(source, self.key()))??;
-        if let Some(prefix) = layout.comment {
-            self.advise(Advice::Comment(prefix.to_owned()));
-        }
-        if let Some(lines) = layout.skip_lines {
-            self.advise(Advice::SkipLines(lines));
-        }
-        if layout.has_spaces {
-            self.amend(Amendment::Spaces);
-        }
-        if layout.header.is_none() && self.text.names.is_empty() {
-            self.amend(Amendment::Names(layout.names.clone()));
-        }
-        Some(layout)
-    }
-
     /// Follows the advice on where a document has its records.
     fn follow_path(&mut self, message: &Message, source: &Source) -> Option<()> {
         let mut all = message.advice().skip_while(|advice| !matches!(advice, Advice::Records(_)));
@@ -233,9 +197,7 @@ impl Attempt {
 
     /// Without advice that helps, this gives up a guessed key, and then the fields of JSON.
     fn follow_error(&mut self, message: &Message, source: &Source) -> Option<()> {
-        // Lines that the layout has not skipped may be records.
-        let skips = message.advice().any(|advice| matches!(advice, Advice::SkipLines(_)));
-        if self.follow_path(message, source).is_some() || (!skips && self.follow(message).is_some()) {
+        if self.follow_path(message, source).is_some() || self.follow(message).is_some() {
             return Some(());
         }
         if !self.key().is_empty() && !self.has_given_key() {
@@ -247,8 +209,8 @@ impl Attempt {
         (source.is_json() && !path.ends_with(ENTRIES)).then(|| self.advise(advice))?
     }
 
-    /// Follows the notes on wrapped records, maps, further header rows and usual words for null. Returns whether an option was added.
-    fn follow_notes(&mut self, records: &Records, notes: &[Message], layout: &Layout) -> bool {
+    /// Follows the notes on wrapped records and on maps. Returns whether an option was added.
+    fn follow_notes(&mut self, records: &Records, notes: &[Message]) -> bool {
         let (before, input) = (self.amendments.len(), &records.types[0]);
         let is_document = input.is_json() && self.text.records.is_none() && input.rows.get() == Some(&1);
         if let Some(found) = is_document.then(|| Suggestion::of(&input.sources[0])).flatten() {
@@ -261,47 +223,15 @@ impl Attempt {
         {
             self.advise(Advice::ColumnType { column: "value".to_owned(), to: "map".to_owned() });
         }
-        let header_lines = input.header_lines.get().copied().flatten();
-        // A first row with unnamed columns may be a title, and the row below it the real header.
-        let has_all_names = layout.names.iter().skip(1).all(|name| !name.is_empty());
-        if let Some(lines) = header_lines.filter(|lines| layout.header.is_some_and(|line| line < *lines))
-            && has_all_names
-            && self.amend(Amendment::Names(layout.names.clone())).is_some()
-            && self.advise(Advice::SkipLines(lines)).is_some()
-        {
-            // The notes may be about the cells of these rows.
-            return true;
-        }
         for note in notes {
-            match note.advice().collect::<Vec<_>>()[..] {
-                // Advice after a word for null would be an alternative to it.
-                [.., Advice::NullWord(_)] => self.follow_nulls(note),
-                [advice @ Advice::ColumnType { column, to }]
-                    if to == "map" && !self.key().iter().any(|it| it.starts_with(column)) =>
-                {
-                    self.advise(advice.clone());
-                }
-                _ => {}
+            if let [advice @ Advice::ColumnType { column, to }] = note.advice().collect::<Vec<_>>()[..]
+                && to == "map"
+                && !self.key().iter().any(|it| it.starts_with(column))
+            {
+                self.advise(advice.clone());
             }
         }
         self.amendments.len() > before
-    }
-
-    /// Follows the words for null in a note, if all of them are usual ones.
-    fn follow_nulls(&mut self, note: &Message) {
-        let nulls = || {
-            note.advice()
-                .filter_map(|advice| if let Advice::NullWord(null) = advice { Some(null) } else { None })
-        };
-        let is_usual = |null: &String| {
-            let (_, word) = null.rsplit_once('=').unwrap_or_default();
-            is_null_word(word) && !self.options.nulls.iter().any(|it| it == word)
-        };
-        if nulls().all(is_usual) {
-            for null in nulls() {
-                self.advise(Advice::NullWord(null.clone()));
-            }
-        }
     }
 }
 

@@ -59,7 +59,7 @@ fn a_time_is_no_date() {
     reads(&cases, &[]);
     reads(&cases, &[SYSTEM_1904]);
     let file = formatted(&[("20", "46085.25")], &[]);
-    first("1.xlsx", &file, &[]).1.fails(0, &["1.xlsx:2", "--keep-hidden-dates"]);
+    first("1.xlsx", &file, &[]).1.fails(0, &["1.xlsx:2", "becomes 06:00:00"]);
     assert_eq!(
         records(&first("1.xlsx", file, &["--keep-hidden-dates"]).0),
         "{'id':1,'x':'2026-03-04T06:00:00'}"
@@ -156,19 +156,17 @@ fn a_text_keeps_the_zeros_of_a_format() {
 }
 
 #[test]
-fn a_number_loses_the_zeros_of_its_format_with_a_note() {
+fn only_a_field_of_numbers_loses_the_zeros_of_a_format() {
     let codes = formatted(&[("=0000", "1234"), ("=0000", "56")], &[]);
-    let (numbers, result) = first("1.xlsx", &codes, &[]);
-    result.fails(0, &["0056 in ", "1.xlsx:3 loses the zeros", "--column x=Text"]);
-    assert_eq!(records(&numbers), "{'id':1,'x':1234}{'id':2,'x':56}");
-    assert_eq!(notes(publish(&numbers, "1.xlsx", &codes, &["--column=x=Int64"])), "");
-    publish(&numbers, "1.xlsx", &codes, &["--column=x=Text", "--widen"]).succeeds();
-    assert_eq!(records(&numbers), "{'id':1,'x':'1234'}{'id':2,'x':'0056'}");
-    // Later files need no option.
-    let again = publish(&numbers, "1.xlsx", &codes, &[]);
-    assert_eq!(again.stderr, "");
-    is_unchanged(again);
-    assert_eq!(notes(first("1.xlsx", formatted(&[("=0000", "1234")], &[]), &[]).1), "");
+    for (options, expected) in [
+        (&[][..], "{'id':1,'x':'1234'}{'id':2,'x':'0056'}"),
+        (&["--column=x=Int64"], "{'id':1,'x':1234}{'id':2,'x':56}"),
+    ] {
+        let (sandbox, result) = first("1.xlsx", &codes, options);
+        assert_eq!(notes(result), "");
+        assert_eq!(records(&sandbox), expected);
+        is_unchanged(publish(&sandbox, "2.xlsx", &codes, &[]));
+    }
 }
 
 #[test]
@@ -230,39 +228,25 @@ fn texts_are_those_that_excel_shows() {
     result.succeeds();
     let found: Value =
         sandbox.run("export", &["--sorted"]).lines().iter().map(|it| it["x"].clone()).collect();
-    assert_eq!(found, json!(["東京 ", "a&b<\t€🍵_x0041__xD800_", "a\nb"]));
+    assert_eq!(found, json!(["東京", "a&b<\t€🍵_x0041__xD800_", "a\nb"]));
 }
 
 #[test]
-fn error_cells_get_a_note() {
+fn error_cells_are_refused() {
     for error in ["#REF!", "#N/A", "#SPILL!", "#GETTING_DATA"] {
         let sandbox = dataset("id,name\n1,Assam\n2,Sencha\n");
         let content = sheet(&["id|name", "1|Assam", &format!(r#"2|<c t="e"><f>B9</f><v>{error}</v></c>"#)]);
-        let note = notes(publish(&sandbox, "2.xlsx", &content, &[]));
-        assert!(
-            note.matches("2.xlsx:3").count() == 1 && note.contains(error) && note.contains("--null"),
-            "{note}"
-        );
+        publish(&sandbox, "2.xlsx", &content, &[]).fails(3, &["2.xlsx:3", error, "--null"]);
         assert_eq!(notes(publish(&sandbox, "2.xlsx", &content, &["--null", error])), "");
     }
 }
 
 #[test]
-fn a_key_that_changes_its_spelling_gets_a_note() {
-    let (days, times) =
-        (sheet(&["id|n", "1:45000|1", "1:45001|2"]), sheet(&["id|n", "1:45000|1", "1:45001.5|2"]));
-    let (sandbox, _) = first("1.xlsx", &days, &[]);
-    let next = |name, content: &[u8]| notes(publish(&sandbox, name, content, &["--allow-shrink"]));
-    let (change, midnight) = ("column id changes its spelling", "\"2023-03-15T00:00:00\"");
-    let note = next("2.xlsx", &times);
-    assert!([change, midnight, "--column id=date"].iter().all(|part| note.contains(part)), "{note}");
-    assert_eq!(next("2.xlsx", &times), "");
-    assert!(next("2.xlsx", &days).contains(change));
-    for day in ["15.03.2023", "3/15/2023", "15 Mar 2023", "45000", "2023-03-15"] {
-        let note = next("3.csv", format!("id,n\n{day},1\n").as_bytes());
-        assert!(note.contains(change) && note.contains(day), "{note}");
-    }
-    for other in ["1999-12-31", "Assam", "A-1", "1A"] {
-        assert!(!next("3.csv", format!("id,n\n{other},1\n").as_bytes()).contains("spelling"), "{other}");
+fn a_key_of_dates_keeps_its_spelling() {
+    let (sandbox, _) = first("1.xlsx", sheet(&["id|n", "1:45000|1"]), &[]);
+    publish(&sandbox, "2.xlsx", sheet(&["id|n", "1:45000|1", "1:45001.5|2"]), &[])
+        .fails(3, &["2.xlsx:2: field id", "\"2023-03-15T00:00:00\""]);
+    for day in ["15.03.2023", "3/15/2023", "15 Mar 2023"] {
+        is_unchanged(publish(&sandbox, "3.csv", format!("id,n\n{day},1\n"), &[]));
     }
 }

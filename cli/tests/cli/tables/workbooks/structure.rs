@@ -49,20 +49,20 @@ fn the_formulas_and_times_of_a_footer_do_not_count() {
     let cells = ["id|day", "1|1:45000", "<c><f>A2</f><v>0</v></c>|2:45001.5", "<c><f>A2</f></c>"];
     let content = edited_sheet(&cells, &[("</workbook>", r#"<calcPr fullCalcOnLoad="1"/></workbook>"#)]);
     let (sandbox, result) = first("1.xlsx", &content, &["--skip-footer=2"]);
-    assert!(notes(result).lines().all(|note| note.contains("skip fewer lines")));
+    assert_eq!(notes(result), "");
     assert_eq!(records(&sandbox), "{'id':1,'day':'2023-03-15'}");
     first("1.xlsx", &content, &["--skip-footer=1"]).1.fails(3, &["A3", "--allow-zero-formulas"]);
 }
 
 #[test]
-fn last_rows_that_differ_from_the_records_get_a_note() {
+fn a_footer_is_refused_until_it_is_skipped() {
     for (rest, option) in
-        [(&["|11"][..], "--skip-footer 1"), (&["", "Average|5", "Max|6"], "--skip-footer 2")]
+        [(&["||11"][..], "--skip-footer 1"), (&["", "Prices exclude VAT", "Ask Sales"], "--skip-footer 2")]
     {
-        let content = sheet(&[&["id|n", "T-1|5", "T-2|6"], rest].concat());
-        publish(&Sandbox::new(), "1.xlsx", &content, &[]).fails(2, &[option]);
+        let content = sheet(&[&["id|name|n", "T-1|a|5"], rest].concat());
+        first("1.xlsx", &content, &[]).1.fails(3, &[option]);
         let (sandbox, _) = first("1.xlsx", &content, &[&option.replace(' ', "=")]);
-        assert_eq!(records(&sandbox), "{'id':'T-1','n':5}{'id':'T-2','n':6}");
+        assert_eq!(records(&sandbox), "{'id':'T-1','name':'a','n':5}");
     }
 }
 
@@ -70,7 +70,7 @@ fn last_rows_that_differ_from_the_records_get_a_note() {
 fn the_first_row_keeps_its_zeros_unless_it_is_the_header() {
     let format = ("<cellXfs>", r#"<numFmts><numFmt numFmtId="14" formatCode="00"/></numFmts><cellXfs>"#);
     let content = edited_sheet(&["id|1:1", "a|1:2"], &[format]);
-    assert_eq!(records(&first("1.xlsx", &content, &[]).0), "{'id':'a','1':2}");
+    assert_eq!(records(&first("1.xlsx", &content, &[]).0), "{'id':'a','1':'02'}");
     let named = first("1.xlsx", &content, &["--names=id,month", "--column=month=Text"]).0;
     assert_eq!(records(&named), "{'id':'a','month':'02'}{'id':'id','month':'01'}");
 }
@@ -96,7 +96,7 @@ fn each_type_may_have_its_sheet() {
         assert_eq!(ids, expected, "{sheets:?}");
     }
     publish(&["--sheet=Tea=Teas", "--sheet=Pto=Old"]).fails(3, &["no sheet \"Pto=Old\""]);
-    publish(&["--sheet=Pot=New"]).fails(3, &["no sheet \"New\""]);
+    publish(&["--sheet=Tea=Teas", "--sheet=Pot=New"]).fails(3, &["no sheet \"New\""]);
     publish(&["--sheet=Teas", "--sheet=Old"]).fails(3, &["both \"Teas\" and \"Old\"", "TYPE=NAME"]);
 }
 
@@ -127,7 +127,7 @@ fn a_title_does_not_affect_the_cells_below_it() {
     let (sandbox, result) = first("1.xlsx", merged(&cells, "A1:C2"), &["--skip-footer=1"]);
     result.fails(0, &["the header is in line 4"]);
     assert_eq!(records(&sandbox), "{'day':'2023-03-15','id':1}");
-    first("1.xlsx", sheet(&["7", "id|name", "1|a"]), &[]).1.fails(3, &["--skip-lines 1"]);
+    first("1.xlsx", sheet(&["7|b", "id|name", "1|a"]), &[]).1.fails(3, &["--skip-lines 1"]);
 }
 
 mod busy {

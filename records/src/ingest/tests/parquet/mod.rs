@@ -1,6 +1,7 @@
 //! Parquet on its way to a dataset and back.
 
 mod limits;
+mod meanings;
 mod order;
 mod random;
 mod revisions;

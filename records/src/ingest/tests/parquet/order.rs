@@ -7,7 +7,7 @@ use arrow_array::types::Int64Type;
 use parquet::file::reader::{FileReader, SerializedFileReader};
 
 use super::*;
-use crate::ingest::columnar::TableReader;
+use crate::ingest::values::columnar::TableReader;
 
 /// Returns a file whose column `c` has `row + c` in each row.
 fn counting(columns: i64, rows: i64, group_rows: usize) -> Vec<u8> {

@@ -1,0 +1,24 @@
+//! Parses JSON lines.
+//!
+//! A [`JsonParser`] converts a line to a [`Document`], a flat sequence of tokens in reused buffers. Numbers stay text until the type of their field is known,
+//! so that they keep all digits: `18446744073709551616` does not become a float, and a `Float32` is rounded only once.
+
+mod document;
+mod edits;
+mod parse;
+#[cfg(test)]
+pub(in crate::ingest) mod tests;
+
+pub use document::{Document, ElementIterator, Elements, Integer, MemberIterator, Members, Number, Value};
+pub(in crate::ingest) use edits::RecordParser;
+pub use parse::JsonParser;
+pub(in crate::ingest) use parse::PYTHON_WORDS;
+
+/// Longest line in bytes. A record has the same limit.
+pub const MAX_LINE: usize = 64 << 20;
+
+/// Deepest nesting of objects and lists, including the record.
+pub const MAX_DEPTH: u32 = 128;
+
+/// Describes a slash outside of strings.
+pub(in crate::ingest) const COMMENT: &str = "a comment, which JSON does not have";
