@@ -9,6 +9,7 @@ use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast_kv_client::{Client, Content, Namespace, Operation};
 use hollowcast_records::ingest::{BytesRead, EncodeOptions, Fault, InputError, MissingFields, Order, Source};
 use hollowcast_records::internal::{encode_with_note, settle_tables};
+use hollowcast_records::publication::ColumnType;
 
 use crate::analysis::Tally;
 use crate::bulk::write_all;
@@ -30,12 +31,17 @@ pub struct Load {
 }
 
 impl Load {
-    /// Reads and checks all records. An error names the file and the line.
-    pub fn check(namespace: &Namespace, mut sources: Vec<Source>, progress: &dyn Progress) -> Result<Self> {
+    /// Reads and checks all records. An error names the file and the line. `columns` settle how the cells of tables are read.
+    pub fn check(
+        namespace: &Namespace,
+        mut sources: Vec<Source>,
+        columns: &[ColumnType],
+        progress: &dyn Progress,
+    ) -> Result<Self> {
         let (mapping, tally) = (Mapping::new(namespace)?, Tally::new());
         let total = sources.iter().map(Source::size).sum::<Result<_, _>>()?;
         progress.stage(Stage { name: "checking the files", unit: Unit::Bytes, total: Some(total) });
-        settle_tables(&mut sources, mapping.schema(), TYPE)?;
+        settle_tables(&mut sources, mapping.schema(), TYPE, columns)?;
         let duplicates =
             read(&mapping, &sources, &|bytes| progress.advance(bytes), |operation| tally.add(&operation))?;
         Ok(Self { mapping, sources, analysis: tally.finish(), duplicates })

@@ -21,6 +21,7 @@ mod rows;
 mod tests;
 mod values;
 
+pub(crate) use bytes::typed;
 pub use bytes::{
     BytesRead, Delimiter, Duplicates, Encoding, Fault, Format, InputError, MissingFields, TextOptions,
 };

@@ -1,13 +1,14 @@
 //! Types that the user gives to columns.
 
 use std::str::FromStr;
+use std::sync::Arc;
 
 use hollowcast::schema::infer::{ColumnLabel, ObjectShape, Shape};
-use hollowcast::schema::{DeclaredType, FieldKind, Logical, Schema, Type};
+use hollowcast::schema::{DeclaredType, FieldKind, Logical, Schema, Type, TypeIndex};
 use serde::Deserialize;
 
 use super::typed::split;
-use crate::ingest::DatePattern;
+use crate::ingest::{DatePattern, Expected, Format, InputError, Source, observe};
 
 const VALUE_TYPES: [DeclaredType; 13] = {
     use Type::{
@@ -75,6 +76,12 @@ impl ColumnType {
         self.label == "timestamp".parse().ok() && has_member_that(records, &self.column, is_empty)
     }
 
+    /// Tells the tables the type and the spelling of the column.
+    pub(super) fn add_to(&self, expected: &mut Expected) {
+        expected.give(&self.column, &self.value_type, self.label.as_ref().map(ColumnLabel::logical));
+        expected.patterns.extend(self.pattern.clone().map(|pattern| (self.column.clone(), pattern)));
+    }
+
     pub(super) fn is_for(&self, type_name: &str) -> bool {
         self.type_name.as_ref().is_none_or(|only| only == type_name)
     }
@@ -94,6 +101,23 @@ impl ColumnType {
     pub fn has_pattern(&self) -> bool {
         self.pattern.is_some()
     }
+}
+
+/// Decides how the tables among `sources` are read as records of a type whose schema is fixed, or refuses them.
+pub fn settle_tables(
+    sources: &mut [Source],
+    schema: &Schema,
+    index: TypeIndex,
+    columns: &[ColumnType],
+) -> Result<(), InputError> {
+    let mut expected = Expected::of(schema, index);
+    columns.iter().for_each(|given| given.add_to(&mut expected));
+    let expected = Arc::new(expected);
+    let mut tables = sources.iter_mut().filter(|source| matches!(source.format(), Format::Csv | Format::Tsv));
+    tables.try_for_each(|table| {
+        table.expect(Arc::clone(&expected));
+        observe(std::slice::from_ref(table), &|_| {}).map(drop)
+    })
 }
 
 fn leads_to_field(schema: &Schema, from: &Type, path: &str) -> bool {

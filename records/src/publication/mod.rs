@@ -7,7 +7,7 @@
 //! and [`Rules`] those of its values. An [`Edit`] changes single records without a file.
 
 mod checks;
-mod column;
+pub(crate) mod column;
 pub(crate) mod declarations;
 pub(crate) mod declared;
 mod deletes;
@@ -41,7 +41,6 @@ mod stored_records;
 mod summary;
 #[cfg(test)]
 mod tests;
-mod typed;
 mod types;
 mod untyped_columns;
 
@@ -55,7 +54,7 @@ use hollowcast::schema::Schema;
 use hollowcast::schema::infer::InferenceError;
 use hollowcast::{Result, State};
 
-use crate::ingest::{EncodeOptions, Source};
+use crate::ingest::{EncodeOptions, Source, typed};
 use known::{known_schema, refuse_new_types, refuse_references};
 use losses::LossCheck;
 use omissions::{VersionOmissions, unused_inclusions};

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use hollowcast::Result;
 use hollowcast::advice::{Advice, Message, Term};
-use hollowcast::schema::infer::{ColumnLabel, ObjectShape};
+use hollowcast::schema::infer::ObjectShape;
 use hollowcast::schema::{Field, Schema, Type, TypeIndex};
 
 use super::column::has_member;
@@ -108,10 +108,11 @@ impl TypeInput {
         expected.kept_texts = texts.map(str::to_owned).collect();
         expected.spellings.clone_from(&self.omissions.spellings);
         expected.has_changes = options.content != Content::Complete;
-        for given in options.columns.iter().filter(|given| given.is_for(&self.name)) {
-            expected.give(&given.column, &given.value_type, given.label.as_ref().map(ColumnLabel::logical));
-            expected.patterns.extend(given.pattern.clone().map(|pattern| (given.column.clone(), pattern)));
-        }
+        options
+            .columns
+            .iter()
+            .filter(|given| given.is_for(&self.name))
+            .for_each(|given| given.add_to(&mut expected));
         let expected = Arc::new(expected);
         self.sources.iter_mut().for_each(|source| source.expect(Arc::clone(&expected)));
     }

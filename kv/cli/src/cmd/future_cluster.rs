@@ -10,7 +10,7 @@ use hollowcast_cli_common::schema_file::read_schema;
 use hollowcast_kv_client::proto::Group;
 use hollowcast_kv_client::{Content, DEFAULT_NAMESPACE, Error, Namespace, SLOTS, Topology};
 use hollowcast_kv_datasets::{NamespaceRules, typed_namespace};
-use hollowcast_records::publication::{ColumnType, InputOptions, TypedKey};
+use hollowcast_records::publication::{InputOptions, TypedKey};
 
 use super::load::Files;
 use super::namespace::{infer, only_type};
@@ -25,9 +25,6 @@ pub(super) struct FutureCluster {
     /// The namespace will hold records with these key columns; their fields are inferred from the files
     #[arg(long, value_name = "COLUMN,...", group = "content", requires = "shards")]
     key: Option<TypedKey>,
-    /// Type of a column instead of the inferred one, such as zip=Text; can be repeated
-    #[arg(long, value_name = "COLUMN=KIND", requires = "key", conflicts_with_all = ["schema", "bytes"])]
-    column: Vec<ColumnType>,
     /// The namespace will hold records of this schema: Cap'n Proto text, or the output of `capnp compile -o-`
     #[arg(long, value_name = "FILE", group = "content", requires = "shards")]
     schema: Option<PathBuf>,
@@ -83,7 +80,7 @@ impl FutureCluster {
         let options = InputOptions {
             type_name: Some(self.type_name.clone().unwrap_or_else(|| "Record".to_owned())),
             keys: vec![key.clone()],
-            columns: self.column.clone(),
+            columns: files.column.clone(),
             nulls: files.null.clone(),
             allow_missing: true,
             ..InputOptions::default()

@@ -8,6 +8,7 @@ use clap::Args;
 use hollowcast_kv_client::{Client, DEFAULT_NAMESPACE, Namespace};
 use hollowcast_kv_datasets::{self as datasets, Existing, Plan};
 use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
+use hollowcast_records::publication::ColumnType;
 use hollowcast_runtime::output::{counted, message};
 use hollowcast_runtime::progress::bars;
 use serde_json::json;
@@ -50,8 +51,11 @@ pub(super) struct Files {
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<Delimiter>,
-    /// A cell of CSV that stands for null in all columns, such as NA; can be repeated
-    #[arg(long, value_name = "CELL")]
+    /// Type of a column whose cells could be read in several ways, such as zip=Text or 'day=date(%m/%d/%Y)'; can be repeated
+    #[arg(long, value_name = "COLUMN=KIND")]
+    pub(super) column: Vec<ColumnType>,
+    /// A cell of CSV that stands for null, such as NA, or people=NA for one column; can be repeated
+    #[arg(long, value_name = "[COLUMN=]CELL")]
     pub(super) null: Vec<String>,
     #[command(flatten, next_help_heading = "Tables")]
     text: TextOptions,
@@ -92,7 +96,7 @@ impl Files {
 
     /// Reads all records, and checks that they fit `namespace`.
     pub(super) fn check_against(&self, namespace: &Namespace) -> Result<datasets::Load> {
-        let load = datasets::Load::check(namespace, self.open()?, &*bars())?;
+        let load = datasets::Load::check(namespace, self.open()?, &self.column, &*bars())?;
         load.duplicates.iter().for_each(message);
         Ok(load)
     }

@@ -12,6 +12,7 @@ mod format;
 mod marks;
 mod options;
 mod sieve;
+pub(crate) mod typed;
 
 pub(super) use archive::{Archive, MAX_ENTRIES, Member, stated_parts};
 pub(super) use cutter::{MAX_COLUMNS, RowCutter};

@@ -1,12 +1,11 @@
 //! The first pass, which collects the names and types of all values.
 
 use std::collections::HashMap;
-use std::sync::Arc;
 
 use hollowcast::internal::prelude::*;
 use hollowcast::schema::infer::{ObjectShape, Place, Shape};
 use hollowcast::schema::limits::NODES;
-use hollowcast::schema::{Schema, StructIndex, TypeIndex};
+use hollowcast::schema::{Schema, StructIndex};
 
 use super::encode::{ChunkRestater, FileRestater, Restater};
 use super::json_nulls::with_null_advice;
@@ -15,9 +14,7 @@ use super::table::{Remarks, survey};
 use crate::ingest::bytes::{BytesRead, Fault, Format, InputError};
 use crate::ingest::rows::json_lines::{Document, MAX_LINE, Number, RecordParser, Value};
 use crate::ingest::rows::json_records::{check_header, with_suggestion};
-use crate::ingest::rows::{
-    Chunk, DigitCheck, Expected, Source, StoredRecords, is_code, is_too_precise, process,
-};
+use crate::ingest::rows::{Chunk, DigitCheck, Source, StoredRecords, is_code, is_too_precise, process};
 
 /// Returns the shape of the records in these files.
 ///
@@ -35,16 +32,6 @@ pub fn observe(sources: &[Source], bytes_read: &BytesRead<'_>) -> Result<ObjectS
         stored: None,
     };
     Ok(joined(observe_each(sources, &outlook, bytes_read, &mut Remarks::default())?))
-}
-
-/// Decides how the tables among `sources` are read as records of a type whose schema is fixed, or refuses them.
-pub fn settle_tables(sources: &mut [Source], schema: &Schema, index: TypeIndex) -> Result<(), InputError> {
-    let expected = Arc::new(Expected::of(schema, index));
-    let mut tables = sources.iter_mut().filter(|source| matches!(source.format(), Format::Csv | Format::Tsv));
-    tables.try_for_each(|table| {
-        table.expect(Arc::clone(&expected));
-        observe(std::slice::from_ref(table), &|_| {}).map(drop)
-    })
 }
 
 /// What the first pass knows of the type. With it, Parquet and Arrow can skip the values of most columns, and other files the second pass.

@@ -66,16 +66,27 @@ async fn named_cells_stand_for_null() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_ambiguous_delimiter_can_be_named() -> Result<()> {
+async fn a_doubtful_cell_is_refused_until_its_column_is_settled() -> Result<()> {
+    let cluster = Cluster::start(1, 1).await?;
+    let folder = Folder::beside(&cluster)?;
+    let file = folder.file("names.csv", "Names\nkey,value\na ,#REF!\n")?;
+    assert_has(cluster.refusal(&["load", &file]).await?, "pass --column value=Text");
+    cluster.run(&["load", &file, "--column=value=Text"]).await?;
+    assert_eq!(cluster.contents("default").await?, [("a".to_owned(), "#REF!".to_owned())].into());
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_key_shows_the_delimiter() -> Result<()> {
     let cluster = Cluster::start(1, 1).await?;
     let folder = Folder::beside(&cluster)?;
     let file = folder.file("teas.csv", "name;price, EUR\ngreen;1,5\n")?;
     let create = ["namespace", "create", "teas", "--like", &file, "--type=Tea", "--key=name"];
-    assert_has(cluster.refusal(&create).await?, "pass --delimiter");
-    cluster.run(&[&create[..], &["--delimiter=;"]].concat()).await?;
-    cluster.run(&["load", &file, "-n", "teas", "--delimiter=;"]).await?;
+    cluster.run(&create).await?;
+    cluster.run(&["load", &file, "-n", "teas"]).await?;
+    cluster.run(&["load", &file, "-n", "teas", "--delimiter=;", "--replace"]).await?;
     let values: Vec<_> = cluster.contents("teas").await?.into_values().collect();
-    assert_eq!(values, [r#"{"name":"green","price, EUR":"1,5"}"#]);
+    assert_eq!(values, [r#"{"name":"green","price, EUR":1.5}"#]);
     Ok(())
 }
 

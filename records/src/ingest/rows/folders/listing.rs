@@ -11,8 +11,8 @@ use super::output::name_of;
 use super::tree::Entry;
 use super::{FileSearch, commits, members};
 use crate::ingest::bytes::Format;
+use crate::ingest::bytes::typed::Typed;
 use crate::ingest::rows::{PartitionColumn, Source, open_file};
-use crate::publication::Typed;
 
 /// Bounds the open files, because each partition can have many commit files.
 const COMMITS_AT_ONCE: usize = 64;

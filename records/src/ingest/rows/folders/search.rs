@@ -15,8 +15,8 @@ use super::output::{self, SUCCESS, folders_of, is_hidden, is_parquet, is_part, n
 use super::parts::{is_numbered, is_of_databricks, transaction_of};
 use super::pattern::{base_of, matches};
 use super::tree::{Bucket, Entry, FOLDER_SUFFIX, Tree};
+use crate::ingest::bytes::typed::TypedPath;
 use crate::ingest::rows::decoded;
-use crate::publication::TypedPath;
 
 /// The files, folders, patterns and URLs of an input. Cheap to clone.
 #[derive(Clone, Debug)]

@@ -11,15 +11,17 @@ pub(super) struct Patterns {
 }
 
 impl Patterns {
-    /// Returns the patterns that read a cell, and whether they give different dates.
-    pub(super) fn of(cell: &str) -> (Self, bool) {
+    /// Returns those of the patterns that read a cell, and whether they give different dates.
+    pub(super) fn reading(self, cell: &str) -> (Self, bool) {
         let (mut found, mut first, mut differ) = (Self { excluded: u32::MAX }, None, false);
         // Trying all patterns takes long, so codes and timestamps leave here.
         let numbers = cell.split(|it: char| !it.is_ascii_digit()).filter(|digits| !digits.is_empty());
         if !(6..=20).contains(&cell.len()) || !(2..=3).contains(&numbers.count()) {
             return (found, false);
         }
-        for (at, pattern) in ApparentType::DATES.into_iter().enumerate() {
+        for (at, pattern) in
+            ApparentType::DATES.into_iter().enumerate().filter(|(at, _)| self.excluded & (1 << at) == 0)
+        {
             if let Some(date) = read_date(cell, pattern) {
                 found.excluded &= !(1 << at);
                 differ |= *first.get_or_insert(date) != date;

@@ -297,10 +297,11 @@ impl Seen {
 
     /// Returns whether a text is a date in one of the usual patterns.
     fn add_date(&mut self, text: &str, line: u64) -> bool {
-        let (patterns, differ) = Patterns::of(text);
-        if patterns.iter().next().is_none() {
+        // Most dates are like those above them, so the other patterns are rarely tried.
+        let mut readings = [self.patterns, Patterns::default()].into_iter().map(|it| it.reading(text));
+        let Some((patterns, differ)) = readings.find(|(patterns, _)| patterns.iter().next().is_some()) else {
             return false;
-        }
+        };
         self.keep(Sort::Date, line, text);
         self.dates += 1;
         self.patterns.narrow(patterns);

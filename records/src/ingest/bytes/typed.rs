@@ -62,12 +62,12 @@ impl FromStr for TypedKey {
 }
 
 /// Splits `TYPE=REST`. Returns `None` if there is no type or no rest.
-pub(super) fn split(text: &str) -> Option<(&str, &str)> {
+pub(crate) fn split(text: &str) -> Option<(&str, &str)> {
     let (name, rest) = text.split_once('=')?;
     (is_type_name(name) && !rest.is_empty()).then_some((name, rest))
 }
 
-pub(super) fn is_type_name(name: &str) -> bool {
+pub(crate) fn is_type_name(name: &str) -> bool {
     name.starts_with(|first: char| first.is_ascii_uppercase())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric())
 }
