@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::super::{NEW, first, is_unchanged, publish, records};
+use super::super::{NEW, first, is_unchanged, records};
 use super::{edited, edited_sheet, merged, notes, rows, sheet, workbook};
 use crate::support::Sandbox;
 
