@@ -31,7 +31,8 @@ pub(super) fn choose_readings(
 ) -> Result<HashMap<String, Reading>, InputError> {
     let (expected, dialect) = (table.source.expected(), table.header.dialect);
     let numbers: Vec<_> = all.iter().filter(|cells| cells.has_numbers()).collect();
-    let proves = |sort| numbers.iter().any(|cells| cells.seen.first(sort).is_some());
+    let proves =
+        |sort| numbers.iter().any(|cells| cells.seen.first(sort).is_some() && !cells.may_have_lists());
     let proven = match (proves(Sort::Point), proves(Sort::Comma)) {
         (true, false) => Some(Mark::Point),
         (false, true) => Some(Mark::Comma),
@@ -131,6 +132,14 @@ impl<'c> Cells<'c> {
         self.column.kind.map_or(is_meant && !has_others, Kind::is_number)
     }
 
+    /// Whether a new column between commas has mostly whole numbers, so that a cell such as `2,3` may be a list of them.
+    fn may_have_lists(self) -> bool {
+        self.column.kind.is_none()
+            && self.table.header.dialect.delimiter == Delimiter::COMMA
+            && self.seen.first(Sort::Comma).is_some()
+            && self.seen.spelled < self.seen.shape.integer.count
+    }
+
     /// Returns the decimal mark of a column of numbers, unless they have the plain spelling. `usual` is that of the file.
     fn mark(self, usual: Option<Mark>) -> Result<Option<Mark>, InputError> {
         let (dialect, given) = (self.table.header.dialect, Mark::given(&self.table.source.table().options));
@@ -150,6 +159,11 @@ impl<'c> Cells<'c> {
             [Some(cell), ..] if given == Some(Mark::Comma) => misfit("a number with a decimal comma", cell)?,
             [_, Some(cell), _] if given == Some(Mark::Point) => {
                 misfit("a number with a decimal point", cell)?
+            }
+            [_, Some(cell), _] if self.may_have_lists() && usual != Some(Mark::Comma) => {
+                let advice =
+                    Message::new("if it is one number, ") + Advice::DecimalComma + "; " + self.as_text();
+                return Err(self.refusal("a number with one reading", cell, ", which may be a list", advice));
             }
             [_, Some(_), _] => Mark::Comma,
             [None, None, Some(cell)] => {
