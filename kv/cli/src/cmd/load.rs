@@ -51,10 +51,10 @@ pub(super) struct Files {
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<Delimiter>,
-    /// Type of a column whose cells could be read in several ways, such as zip=Text or 'day=date(%m/%d/%Y)'; can be repeated
+    /// Type of a column, such as zip=Text or 'day=date(%m/%d/%Y)'; can be repeated
     #[arg(long, value_name = "COLUMN=KIND")]
     pub(super) column: Vec<ColumnType>,
-    /// A cell of CSV that stands for null, such as NA, or people=NA for one column; can be repeated
+    /// Cell value that means null, such as NA, or people=NA for one column; can be repeated
     #[arg(long, value_name = "[COLUMN=]CELL")]
     pub(super) null: Vec<String>,
     #[command(flatten, next_help_heading = "Tables")]
