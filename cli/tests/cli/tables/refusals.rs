@@ -79,6 +79,7 @@ mod busy {
             ("id,a,b\nGreen teas,,\nT-1,x,1\n", ["1.csv:2", "--all-rows", "'id':'Green teas'"]),
             ("id,a,b\n1,x,1\n\nPrices exclude VAT,,\n", ["1.csv:4", "--skip-footer 1", "{'id':1,"]),
             ("id,n\n1,1\n2,2\nGrand total,3\n", ["1.csv:4", "--skip-footer 1", "{'id':2,"]),
+            ("id,n\n\"a\",1\n\"Total\",1\n", ["1.csv:3", "--skip-footer 1", "{'id':'a',"]),
             ("id\n1\n# old\n2\n", ["1.csv:3", "--comment #", "{'id':1}{'id':2}"]),
         ] {
             let (sandbox, name) =
@@ -95,6 +96,8 @@ mod busy {
     fn a_later_file_is_refused_until_its_option_is_given() {
         for (stored, later, expected) in [
             ("02134", "2134", ["2.csv:2: field a", "--column a=Text", "'2134'"]),
+            ("007\n2,0123", "7\n2,123", ["leading zeros", "--column a=Text", "'123'"]),
+            ("+4930", "4930", ["\"4930\"", "--column a=Text", "'4930'"]),
             ("04006381333931", "4.00638E+12", ["\"4.00638E+12\"", "--column a=Text", "'4.00638E+12'"]),
             ("2026-03-04", "46085", ["\"46085\"", "--column a=Text", "'46085'"]),
             ("2026-03-04", "3/4/2026", ["\"3/4/2026\"", "--column a=Text", "'3/4/2026'"]),

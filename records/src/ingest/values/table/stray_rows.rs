@@ -75,7 +75,7 @@ impl StrayRows {
         }
         // Omitted columns may have further values.
         let cells = cells_of(rows.written(), table.header.dialect);
-        if only_value(&cells).is_some_and(|cell| !table.is_exact(cell)) && !table.has_key(&cells) {
+        if only_value(&cells).is_some_and(|cell| !table.is_marked(cell)) && !table.has_key(&cells) {
             match is_number {
                 true => self.number = Some((Sample::new(line, &cell.text), column)),
                 false => self.text = Some(Sample::new(line, &cell.text)),
@@ -87,7 +87,7 @@ impl StrayRows {
     pub(super) fn end(&mut self, table: Table<'_>, (line, written): (u64, &str)) {
         let cells = cells_of(written, table.header.dialect);
         let label =
-            cells.iter().find(|cell| !cell.is_blank()).filter(|it| is_sum(&it.text) && !table.is_exact(it));
+            cells.iter().find(|cell| !cell.is_blank()).filter(|it| is_sum(&it.text) && !table.is_marked(it));
         let label = label.filter(|_| table.header.width() > 1 && !table.has_key(&cells));
         self.sum = label.map(|label| Sample::new(line, &label.text));
     }
@@ -142,6 +142,11 @@ impl Table<'_> {
             && !written.starts_with('"')
             && !dialect.is_sheet
             && !needs_quotes()
+    }
+
+    /// Whether `export` has marked a row as a record. A type with a key needs no mark, because its keys are stored.
+    fn is_marked(self, cell: &Cell<'_>) -> bool {
+        self.source.expected().key.is_empty() && self.is_exact(cell)
     }
 
     fn has_key(self, cells: &[Cell<'_>]) -> bool {

@@ -345,19 +345,27 @@ impl<'c> Cells<'c> {
         });
         let is_like =
             |text: &str| text.len() == example.len() && text.bytes().all(|byte| byte.is_ascii_digit());
-        let number = self
-            .seen
-            .shortest
-            .as_ref()
-            .filter(|cell| cell.text.len() < example.len())
-            .or(self.first(&[Sort::Fraction]));
+        let shortest = self.seen.shortest.as_ref();
+        let number =
+            shortest.filter(|cell| cell.text.len() < example.len()).or(self.first(&[Sort::Fraction]));
         let odd = number.filter(|_| self.all_stored(is_like)).or_else(|| {
             let is_dated = |text: &str| begins_like_date(text) && text.get(..10).is_some_and(is_iso_date);
             let undated = self.first(&[Sort::Undated]).filter(|_| self.all_stored(is_dated));
             undated.or_else(|| self.first(&[Sort::Timestamp]).filter(|_| self.all_stored(is_iso_date)))
         });
-        let Some(cell) = odd else { return Ok(()) };
-        let cause = format!(", but all stored values are like {}", shown(&example));
+        // Codes of several lengths show the loss of their zeros only by their stored spelling.
+        let is_stripped = |cell: &&Sample| {
+            !self.seen.shape.text.seen()
+                && !self.any_stored(|text| text == cell.text)
+                && self.any_stored(|text| text.trim_start_matches(['+', '0']) == cell.text)
+        };
+        let (cell, cause) = match odd {
+            Some(cell) => (cell, format!(", but all stored values are like {}", shown(&example))),
+            None => {
+                let Some(cell) = shortest.filter(is_stripped) else { return Ok(()) };
+                (cell, ", which the field has only with leading zeros or a plus".to_owned())
+            }
+        };
         let advice = Message::new("if a spreadsheet has saved the file, export it again from its source; ");
         Err(self.refusal("a text in the usual form", cell, &cause, advice + self.as_text()))
     }
