@@ -45,4 +45,4 @@ pub use values::observe::observe;
 pub(crate) use values::observe::{self, Outlook, joined, observe_each, observe_partitions};
 #[cfg(feature = "parquet")]
 pub(crate) use values::parquet::with_leaves;
-pub(crate) use values::table::{Remarks, first_rows, is_comment, is_sum};
+pub(crate) use values::table::{Remarks, fits_key, is_comment, is_sum};

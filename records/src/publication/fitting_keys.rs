@@ -1,13 +1,11 @@
-//! Finds the key, or the file of an archive, that the user may have meant when the given key does not fit.
-
-use std::collections::HashSet;
+//! Finds the key that the user may have meant when the given key does not fit.
 
 use hollowcast::advice::{Message, Term};
 use hollowcast::schema::infer::ObjectShape;
 
 use super::column::has_member;
 use super::types::TypeInput;
-use crate::ingest::{Format, Source, first_rows, skipped_members};
+use crate::ingest::skipped_members;
 use crate::internal::shell::quoted;
 
 /// Number of members beside the records among which a column of the key is looked for.
@@ -46,17 +44,4 @@ impl TypeInput {
             format!("; if their parents differ, add a parent field such as {path}, and put it into the key");
         Some(Message::new(advice).on_one_line())
     }
-}
-
-/// Whether the first rows of a table have unique values in the columns of the key.
-pub(super) fn fits_key(source: &Source) -> bool {
-    let names: Vec<_> = source.expected().key.iter().map(String::as_str).collect();
-    if source.is_json() || source.format() == Format::Parquet || names.is_empty() {
-        return false;
-    }
-    let (mut columns, mut seen) = (vec![Vec::new(); names.len()], HashSet::new());
-    first_rows(source, &names, |at, cell| columns[at].push(cell.to_owned())).is_ok()
-        && columns.iter().all(|cells| !cells.is_empty())
-        && (0..columns[0].len())
-            .all(|row| seen.insert(columns.iter().map(|cells| cells.get(row).cloned()).collect::<Vec<_>>()))
 }

@@ -9,11 +9,10 @@ use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::column::has_member;
-use super::fitting_keys::fits_key;
 use super::types::TypeInput;
 use super::untyped_columns::null_advice;
 use super::{InputOptions, OptionsError};
-use crate::ingest::{Format, Source, Suggestion};
+use crate::ingest::{Format, Source, Suggestion, fits_key};
 use crate::internal::shell::quoted;
 
 /// Number of files of an archive in which the key is looked for.

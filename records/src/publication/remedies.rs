@@ -81,7 +81,7 @@ impl TypeInput {
 
 /// Returns the types with a usual pattern that read a text. Those that begin with the month come first, then the day,
 /// then the year.
-pub(super) fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
+fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
     let usual = ApparentType::of([text.to_owned()]).map(|it| it.name().to_owned()).unwrap_or_default();
     let swapped = usual.replace("(%m/%d", "(%d/%m").replace("(%m-%d", "(%d-%m");
     let year_first = swapped
@@ -99,7 +99,7 @@ pub(super) fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
 
 /// Continues a condition with these [`usual_patterns`]. Of several, each gets its own condition, so that none is
 /// recommended.
-pub(super) fn pattern_advice(column: &str, patterns: Vec<(String, DatePattern)>) -> Option<Message> {
+fn pattern_advice(column: &str, patterns: Vec<(String, DatePattern)>) -> Option<Message> {
     let is_ambiguous = patterns.len() > 1;
     let readings = patterns.into_iter().enumerate().map(|(at, (to, _))| {
         let parts = [("(%m", "month"), ("(%y", "year")];

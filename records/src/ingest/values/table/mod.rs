@@ -8,14 +8,14 @@ mod dates;
 mod evidence;
 mod header;
 mod remarks;
-mod sample;
 mod stray_rows;
 mod survey;
+mod unique_keys;
 mod verdict;
 
 pub(in crate::ingest) use header::Header;
 pub(crate) use remarks::Remarks;
-pub(crate) use sample::first_rows;
 pub(in crate::ingest) use stray_rows::explain_row;
 pub(crate) use stray_rows::{is_comment, is_sum};
 pub(in crate::ingest) use survey::survey;
+pub(crate) use unique_keys::fits_key;
