@@ -150,7 +150,7 @@ fn periods_that_cannot_be_checked_are_refused() {
         Sandbox::new().publish("1.csv", &format!("id,from,to\n{rows}\n"), &options).fails(status, &[message]);
     }
     let lines =
-        r#"{"id":1,"from":"01.01.2025","to":"02.03.2025"}{"id":2,"from":"03.02.2025","to":"04.02.2025"}"#;
+        r#"[{"id":1,"from":"01.01.2025","to":"02.03.2025"},{"id":2,"from":"03.02.2025","to":"04.02.2025"}]"#;
     Sandbox::new()
         .publish("1.json", lines, &[PRICE[0], PRICE[1], "--no-overlap=from,to"])
         .fails(3, &["--column 'to=date(%d.%m.%Y)'"]);

@@ -26,7 +26,9 @@ const ELSEWHERE_EVERY: u64 = 5;
 #[track_caller]
 fn check_export(sandbox: &Sandbox, name: &str, file: &str, content: &str, key: &str, rows: &[Value]) {
     let key_option = if key.is_empty() { "--no-key".to_owned() } else { format!("--key={key}") };
-    let arguments = ["--type", "Record", &key_option, "--all-rows"];
+    let mut arguments = vec!["--type", "Record", &key_option, "--all-rows"];
+    // A new field rounds only on request.
+    arguments.extend((name == "floats that round").then_some("--column=f=Float64"));
     let published = sandbox.publish(file, content, &arguments);
     assert_eq!(published.code, 0, "{name}: {published:?}\n{content}");
     let exported = sandbox.run("export", &[]);

@@ -77,7 +77,9 @@ fn an_empty_part_of_a_key_is_the_empty_text() {
     assert_eq!(records(&sandbox), "{'code':'DEM','until':'2002','n':1}{'code':'EUR','until':'','n':2}");
     is_unchanged(publish(&sandbox, "2.csv", sandbox.run("export", &["--format=csv"]).stdout, &[]));
     sandbox.run("get", &["EUR,"]).succeeds();
-    publish(&sandbox, "3.csv", "code,until,n\n,,3\n", &[]).fails(3, &["3.csv:2", "part of the key"]);
+    for (options, cause) in [(&[][..], "only the value"), (&["--all-rows"], "part of the key")] {
+        publish(&sandbox, "3.csv", "code,until,n\n,,3\n", options).fails(3, &["3.csv:2", cause]);
+    }
 }
 
 #[test]

@@ -44,15 +44,17 @@ fn invalid_rows_are_refused_with_their_line() {
         (
             "a,b\n1,2\n1\n",
             "file:3: field (record): expected 2 cells, one for each column, found 1 in \"1\": \
-             if rows leave out their last cells, pass --short-rows",
+             if rows leave out their last cells, pass --short-rows; if a footer begins here, pass --skip-footer 1",
         ),
         (
             "a,b\n\"x\ny\",2\n1,2,3\n",
-            "file:4: field (record): expected 2 cells, one for each column, found 3 in \"1,2,3\"",
+            "file:4: field (record): expected 2 cells, one for each column, found 3 in \"1,2,3\": \
+             if a footer begins here, pass --skip-footer 1",
         ),
         (
             "a,b\n1,\"x\"y\n",
             "file:2:6: expected `,`, the end of the row, or a double quote written twice, found 'y' after a closing quote: \
+             put the whole cell in double quotes, and write each one inside it twice; \
              if quotes are ordinary characters in this file, pass --no-quotes",
         ),
         (
@@ -63,12 +65,12 @@ fn invalid_rows_are_refused_with_their_line() {
         (
             "a,b\r1,2\r\r3\r",
             "file:4: field (record): expected 2 cells, one for each column, found 1 in \"3\": \
-             if rows leave out their last cells, pass --short-rows",
+             if rows leave out their last cells, pass --short-rows; if a footer begins here, pass --skip-footer 1",
         ),
         (
             "Teas,,\na,b,c\n",
             "file:2: field (record): expected no value in column 2, because it has no name, found \"b\": \
-             name the columns with --names; if \"Teas\" in line 1 is a title, pass --skip-lines 1",
+             name the columns with --names, one name for each cell; if line 1 is a title, pass --skip-lines 1",
         ),
     ];
     for (content, expected) in cases {
@@ -77,7 +79,7 @@ fn invalid_rows_are_refused_with_their_line() {
     assert_eq!(
         message(observed(csv(b"a,b\n1,2\n3,x\xff\n"))),
         "file:3: field b: expected UTF-8, found byte 0xff after \"x\": \
-         name the encoding of the file; if it is from a Western Windows, pass --encoding windows-1252"
+         save the file as UTF-8, or name its encoding: pass --encoding NAME"
     );
     assert!(message(observed(csv(b"a\xff,b\n"))).starts_with("file:1: field (record): expected UTF-8"));
 }
