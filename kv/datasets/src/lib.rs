@@ -28,7 +28,7 @@ mod rules;
 pub use analysis::{Analysis, Share};
 pub use bulk::Existing;
 pub use feed::{FeedConfiguration, feed};
-pub use load::Load;
+pub use load::{Differences, Load};
 pub use mapping::{Mapping, typed_namespace};
 pub use plan::Plan;
 pub use restore::restore;

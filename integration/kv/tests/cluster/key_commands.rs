@@ -54,7 +54,8 @@ async fn a_write_that_reaches_only_the_leader_has_an_unknown_outcome() -> Result
     cluster.kill(&[follower])?;
     expect_exit(8, &cluster, "set a 2 --timeout 1s", "").await?;
     expect_exit(6, &cluster, "get a --linearizable --timeout 1s", "").await?;
-    assert_eq!(cluster.run(&["get", "a"]).await?, "1\n");
+    expect_exit(6, &cluster, "get a --timeout 1s", "").await?;
+    assert_eq!(cluster.run(&["get", "a", "--stale"]).await?, "1\n");
     Ok(())
 }
 

@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 use hollowcast_kv_client::internal::quoted;
 use hollowcast_kv_client::{Content, GroupId, Topology};
-use hollowcast_kv_datasets::{Analysis, Plan, Share};
+use hollowcast_kv_datasets::{Analysis, Existing, Plan, Share};
 use hollowcast_records::internal::shell;
 use hollowcast_runtime::output::{bytes, counted, json_line, print_table};
 use serde_json::json;
@@ -61,10 +61,10 @@ impl Analyze {
     async fn analyze(&self, common: &Common) -> Result<(Analysis, Arc<Topology>)> {
         let Some(topology) = self.future.topology() else {
             let client = common.connect().await.context("without --shards, `analyze` needs a cluster")?;
-            return Ok((self.files.check(&client).await?.analysis, client.topology()));
+            return Ok((self.files.check(&client, Existing::Keep).await?.analysis, client.topology()));
         };
         let namespace = self.future.namespace(&self.files)?;
-        let mut checked = self.files.check_against(&namespace);
+        let mut checked = self.files.check_against(&namespace, Existing::Keep);
         if namespace.content() == Content::Text {
             checked = checked
                 .context("without --key or --schema, the files are read as the columns `key` and `value`");

@@ -15,17 +15,21 @@ use crate::notation::Notation;
 
 /// Print the value of a key; with --json also its revision
 ///
-/// By default any replica answers, and the value may be stale. A line break follows it, except in a namespace of bytes. For a missing key,
+/// The value reflects every write that was acknowledged before, so the read needs a majority. A line break follows it, except in a namespace of bytes. For a missing key,
 /// the exit status is 4.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
-  hollowcast-kv get checkout --linearizable --json
+  hollowcast-kv get checkout --json
+  hollowcast-kv get checkout --stale
   hollowcast-kv get checkout --at-least 5f3a91c2:1:42
   hollowcast-kv get -n images logo > logo.png")]
 pub(crate) struct Get {
     /// The key
     key: OsString,
-    /// See every write that was acknowledged before
+    /// Let any replica answer, also without a majority; the value may be old, or deleted
+    #[arg(long, conflicts_with_all = ["linearizable", "at_least"])]
+    stale: bool,
+    /// See every write that was acknowledged before, which is the default
     #[arg(long)]
     linearizable: bool,
     /// See at least the write with this token
@@ -54,8 +58,8 @@ impl Get {
     fn level(&self) -> Level {
         match self.at_least {
             Some(token) => Level::AtLeast(token),
-            None if self.linearizable => Level::Linearizable,
-            None => Level::Eventual,
+            None if self.stale => Level::Eventual,
+            None => Level::Linearizable,
         }
     }
 }

@@ -5,8 +5,9 @@ use std::time::Instant;
 
 use anyhow::{Context, Result};
 use clap::Args;
+use hollowcast_kv_client::internal::quoted;
 use hollowcast_kv_client::{Client, DEFAULT_NAMESPACE, Namespace};
-use hollowcast_kv_datasets::{self as datasets, Existing, Plan};
+use hollowcast_kv_datasets::{self as datasets, Differences, Existing, Plan};
 use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
 use hollowcast_records::publication::ColumnType;
 use hollowcast_runtime::output::{counted, message};
@@ -14,12 +15,12 @@ use hollowcast_runtime::progress::bars;
 use serde_json::json;
 
 use crate::arguments::Common;
-use crate::exit::Usage;
+use crate::exit::{self, Usage};
 
 /// Add the records of files to a namespace
 ///
 /// All records are checked before the first write. Keys that exist keep their values, so an interrupted load can be repeated while others write; a key that was
-/// deleted meanwhile comes back.
+/// deleted meanwhile comes back. If an existing key has another value than in the files, the rest is loaded, and the exit status is 5.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast-kv load products.csv -n products
@@ -28,7 +29,7 @@ use crate::exit::Usage;
 pub(crate) struct Load {
     #[command(flatten)]
     files: Files,
-    /// Overwrite keys that exist
+    /// Overwrite keys that exist; each record must then have all columns
     #[arg(long, help_heading = None)]
     replace: bool,
     /// First lay out the slots of an empty cluster by this plan of `analyze`
@@ -65,38 +66,47 @@ impl Load {
     pub(super) async fn run(self, common: &Common) -> Result<u8> {
         let (began, plan) = (Instant::now(), self.plan.as_deref().map(read_plan).transpose()?);
         let client = common.connect().await?;
-        let load = self.files.check(&client).await.context("nothing was written")?;
+        let existing = if self.replace { Existing::Replace } else { Existing::Keep };
+        let load = self.files.check(&client, existing).await.context("nothing was written")?;
         if let Some(plan) = plan {
             plan.apply(&client).await?;
         }
-        let existing = if self.replace { Existing::Replace } else { Existing::Keep };
-        let (records, written) = (load.analysis.keys(), load.write(&client, existing, bars()).await?);
+        let (records, written) = (load.analysis.keys(), load.write(&client, bars()).await?);
         let (kept, seconds) = (records.saturating_sub(written), began.elapsed().as_secs_f64());
         let mut text = format!(
             "wrote {} to {} in {seconds:.1} s",
             counted(written, "key", "keys"),
             self.files.namespace
         );
-        if kept > 0 {
-            text += &format!(
-                "; kept {}, which --replace overwrites",
-                counted(kept, "existing key", "existing keys")
-            );
+        let mut differences = Differences::default();
+        if kept > 0 && !self.replace {
+            text += &format!("; kept {}", counted(kept, "existing key", "existing keys"));
+            let compared = load.differences(&client).await;
+            differences =
+                compared.context("all new keys are written, but the existing ones were not compared")?;
         }
-        common
-            .report(text, json!({ "records": records, "written": written, "kept": kept, "seconds": seconds }))
+        let Differences { count: different, example } = differences;
+        let json = json!({ "records": records, "written": written, "kept": kept, "different": different, "seconds": seconds });
+        let status = common.report(text, json)?;
+        let Some(example) = example else { return Ok(status) };
+        message(format_args!(
+            "error: {} another value than in the files, such as {}; pass --replace to overwrite existing keys",
+            counted(different, "key keeps", "keys keep"),
+            quoted(&example)
+        ));
+        Ok(exit::CONFLICT)
     }
 }
 
 impl Files {
     /// Reads and checks all records.
-    pub(super) async fn check(&self, client: &Client) -> Result<datasets::Load> {
-        self.check_against(client.current_topology().await?.namespace(&self.namespace)?)
+    pub(super) async fn check(&self, client: &Client, existing: Existing) -> Result<datasets::Load> {
+        self.check_against(client.current_topology().await?.namespace(&self.namespace)?, existing)
     }
 
     /// Reads all records, and checks that they fit `namespace`.
-    pub(super) fn check_against(&self, namespace: &Namespace) -> Result<datasets::Load> {
-        let load = datasets::Load::check(namespace, self.open()?, &self.column, &*bars())?;
+    pub(super) fn check_against(&self, namespace: &Namespace, existing: Existing) -> Result<datasets::Load> {
+        let load = datasets::Load::check(namespace, self.open()?, &self.column, existing, &*bars())?;
         load.duplicates.iter().for_each(message);
         Ok(load)
     }

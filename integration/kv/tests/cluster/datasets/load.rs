@@ -46,7 +46,7 @@ async fn a_load_that_was_killed_twice_is_completed_while_others_write_and_slots_
         .spawn()?;
     process.stdin.as_mut().unwrap().write_all(products(COUNT).as_bytes()).await?;
     client.move_slots(&client.topology().slots_of(1).take(20).collect::<Vec<_>>(), 2, drop).await?;
-    assert!(process.wait().await?.success());
+    assert_eq!(process.wait().await?.code(), Some(5), "the keys that others wrote differ from the file");
     assert!(cluster.contents("products").await? == expected);
     Ok(())
 }
@@ -134,6 +134,22 @@ async fn a_value_may_be_empty_but_not_missing() -> Result<()> {
 }
 
 #[tokio::test]
+async fn replace_refuses_a_file_that_lacks_a_column() -> Result<()> {
+    let cluster = Cluster::start(1, 1).await?;
+    let folder = Folder::beside(&cluster)?;
+    let file = folder.file("stock.csv", "id,name,count\n1,Tea,5\n")?;
+    cluster.run(&["namespace", "create", "stock", "--like", &file, "--type=Stock", "--key=id"]).await?;
+    // Another spelling of the same record is no difference.
+    cluster.client.set("stock", "1", r#"{"count": 5, "name": "Tea", "id": 1}"#).await?;
+    cluster.run(&["load", &file, "-n", "stock"]).await?;
+    let before = cluster.contents("stock").await?;
+    let narrow = folder.file("counts.csv", "id,count\n1,6\n")?;
+    assert_has(cluster.refusal(&["load", &narrow, "-n", "stock", "--replace"]).await?, "field name");
+    assert_eq!(cluster.contents("stock").await?, before);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_plan_makes_the_shards_even_and_only_replace_overwrites() -> Result<()> {
     let cluster = Cluster::start(1, 2).await?;
     let folder = Folder::beside(&cluster)?;
@@ -151,8 +167,12 @@ async fn a_plan_makes_the_shards_even_and_only_replace_overwrites() -> Result<()
     assert_eq!(run_json(&cluster, &load).await?["written"], 200);
     assert_eq!(cluster.replicas(1).await[&1].keys, 100);
 
-    cluster.client.set("default", "key100", "own").await?;
     assert_eq!(run_json(&cluster, &load).await?["kept"], 200);
+    cluster.client.set("default", "key100", "own").await?;
+    cluster.client.delete("default", "key101").await?;
+    assert_has(cluster.refusal(&["load", &file]).await?, "1 key keeps another value than in the files");
+    let contents = cluster.contents("default").await?;
+    assert_eq!([&contents["key100"], &contents["key101"]], ["own", "file"]);
     cluster.run(&["load", &file, "--replace"]).await?;
     assert_eq!(cluster.contents("default").await?["key100"], "file");
     Ok(())
