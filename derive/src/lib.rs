@@ -4,9 +4,9 @@
 
 mod attributes;
 mod fields;
+mod ignored;
 mod record;
 mod value;
-mod warnings;
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
@@ -29,8 +29,8 @@ use fields::Fields;
 /// | `name = "Item"` | the struct | The dataset has this name for the type. |
 /// | `index(a, b)`, `unique(a, b)`, `sorted(a, b)` | the struct | An index of several fields, named `Item::A_B`. |
 ///
-/// Most attributes of serde apply. Those that convert a value, such as `with` and `try_from`, do not, and cause a
-/// warning. `docs/reference/rust.md` lists them all.
+/// Most attributes of serde apply. Those that convert a value, such as `with` and `try_from`, are compile
+/// errors. `docs/reference/rust.md` lists them all.
 #[proc_macro_derive(Record, attributes(hollowcast, serde))]
 pub fn derive_record(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input).and_then(expand).unwrap_or_else(Error::into_compile_error).into()
@@ -55,9 +55,9 @@ fn expand(mut input: DeriveInput) -> Result<TokenStream> {
         }
         Data::Enum(variants) => value::of_enum(&container, variants)?,
     };
-    let warnings = warnings::of(&container)?;
+    let ignored = ignored::of(&container)?;
     Ok(quote! {
-        #(#warnings)*
+        #(#ignored)*
         const _: () = {
             use ::hollowcast::{internal::derive as __private, record as __record};
             #items

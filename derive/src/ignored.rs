@@ -1,7 +1,7 @@
-//! Warns of the attributes of serde that the derive ignores, where a value can differ because of that.
+//! Finds the attributes of serde that the derive cannot follow, because that would change how stored records are read.
 //!
-//! To follow them would change how stored records are read. A macro cannot emit a warning on stable Rust, so
-//! each one is the use of a deprecated constant.
+//! One that would give a field another value is an error, and the others are warnings. A macro cannot emit a warning
+//! on stable Rust, so each one is the use of a deprecated constant.
 
 use std::collections::BTreeSet;
 
@@ -11,31 +11,39 @@ use serde_derive_internals::ast::{Container, Data, Field, Variant};
 use serde_derive_internals::attr::Default;
 use serde_derive_internals::name::Name;
 use syn::spanned::Spanned;
-use syn::{Attribute, Ident, Meta, Result, Type};
+use syn::{Attribute, Error, Ident, Meta, Result, Type};
 
 use crate::attributes::FieldOptions;
 
 const CONVERSIONS: [&str; 6] = ["from", "try_from", "into", "with", "serialize_with", "deserialize_with"];
 const NULL_IN_OPTION: &str = " for a null in an Option, so a value that a file leaves out reads as `None`";
 
-pub(crate) struct Warning {
+pub(crate) struct Ignored {
     span: Span,
     message: String,
+    is_error: bool,
 }
 
-impl Warning {
-    fn new(span: Span, attribute: &str, effect: &str, remedy: &str) -> Self {
+impl Ignored {
+    fn warning(span: Span, attribute: &str, effect: &str, remedy: &str) -> Self {
         let message = format!(
-            "`hollowcast::Record` ignores `#[serde({attribute})]`{effect}; {remedy}. If only the derive writes and \
-             reads this value, add `#[allow(deprecated)]`"
+            "`hollowcast::Record` cannot apply `#[serde({attribute})]`{effect}; {remedy}. If only the derive writes \
+             and reads this value, add `#[allow(deprecated)]`"
         );
-        Self { span, message }
+        Self { span, message, is_error: false }
+    }
+
+    fn error(span: Span, attribute: &str, effect: &str, remedy: &str) -> Self {
+        Self { is_error: true, ..Self::warning(span, attribute, effect, remedy) }
     }
 }
 
-impl ToTokens for Warning {
+impl ToTokens for Ignored {
     fn to_tokens(&self, tokens: &mut TokenStream) {
-        let Self { span, message } = self;
+        let Self { span, message, is_error } = self;
+        if *is_error {
+            return tokens.extend(Error::new(*span, message).into_compile_error());
+        }
         tokens.extend(quote_spanned! {*span=>
             const _: () = {
                 #[deprecated = #message]
@@ -46,18 +54,18 @@ impl ToTokens for Warning {
     }
 }
 
-/// Returns the warnings about a type, its variants and its fields.
-pub(crate) fn of(container: &Container<'_>) -> Result<Vec<Warning>> {
+/// Returns the ignored attributes of a type, its variants and its fields.
+pub(crate) fn of(container: &Container<'_>) -> Result<Vec<Ignored>> {
     if is_allowed(&container.original.attrs) {
         return Ok(Vec::new());
     }
-    let mut warnings = conversions(&container.original.attrs);
-    warnings.extend(unknown_fields(container));
+    let mut ignored = conversions(&container.original.attrs);
+    ignored.extend(unknown_fields(container));
     let fields: Vec<_> = match &container.data {
         Data::Struct(_, fields) => fields.iter().collect(),
         Data::Enum(variants) => {
             let variants = variants.iter().filter(|variant| !is_allowed(&variant.original.attrs));
-            warnings.extend(variants.clone().flat_map(of_variant));
+            ignored.extend(variants.clone().flat_map(of_variant));
             variants.flat_map(|variant| &variant.fields).collect()
         }
     };
@@ -65,7 +73,7 @@ pub(crate) fn of(container: &Container<'_>) -> Result<Vec<Warning>> {
     for field in fields {
         let is_stored = !field.attrs.skip_serializing() && !FieldOptions::parse(field.original)?.is_skipped;
         if is_stored && !is_allowed(&field.original.attrs) {
-            warnings.extend(of_field(container, field));
+            ignored.extend(of_field(container, field));
             has_option_without_default |=
                 is_option(field.ty) && field.attrs.default().is_none() && !field.attrs.flatten();
         }
@@ -74,36 +82,36 @@ pub(crate) fn of(container: &Container<'_>) -> Result<Vec<Warning>> {
     if has_option_without_default && matches!(container.attrs.default(), Default::Default) {
         let remedy = "if `Default` has `Some` there, use the type without the Option; if it has `None`, put \
                       `#[serde(default)]` on the field too";
-        warnings.push(Warning::new(container.ident.span(), "default", NULL_IN_OPTION, remedy));
+        ignored.push(Ignored::warning(container.ident.span(), "default", NULL_IN_OPTION, remedy));
     }
-    Ok(warnings)
+    Ok(ignored)
 }
 
 /// A schema keeps each field that it ever had, so to deny unknown ones would refuse all later versions.
-fn unknown_fields(container: &Container<'_>) -> Option<Warning> {
+fn unknown_fields(container: &Container<'_>) -> Option<Ignored> {
     let word = words(&container.original.attrs, "serde").find(|word| word == "deny_unknown_fields")?;
     let effect = ", so the value of a misspelt or new field is left out without an error";
     let remedy = "check a file with serde before you publish it";
-    Some(Warning::new(word.span(), &word.to_string(), effect, remedy))
+    Some(Ignored::warning(word.span(), &word.to_string(), effect, remedy))
 }
 
-fn of_variant(variant: &Variant<'_>) -> Vec<Warning> {
+fn of_variant(variant: &Variant<'_>) -> Vec<Ignored> {
     let Variant { attrs, ident, original, .. } = variant;
-    let mut warnings = conversions(&original.attrs);
-    warnings.extend(two_names(ident.span(), attrs.name().serialize_name(), attrs.aliases()));
+    let mut ignored = conversions(&original.attrs);
+    ignored.extend(two_names(ident.span(), attrs.name().serialize_name(), attrs.aliases()));
     if attrs.skip_deserializing() {
         let attribute = if attrs.skip_serializing() { "skip" } else { "skip_deserializing" };
         let effect = " on a variant, so a record can have this one";
-        warnings.push(Warning::new(ident.span(), attribute, effect, "check for it after reading"));
+        ignored.push(Ignored::warning(ident.span(), attribute, effect, "check for it after reading"));
     }
-    warnings
+    ignored
 }
 
-fn of_field(container: &Container<'_>, field: &Field<'_>) -> Vec<Warning> {
+fn of_field(container: &Container<'_>, field: &Field<'_>) -> Vec<Ignored> {
     let (attrs, span) = (&field.attrs, field.original.ident.as_ref().map_or(field.ty.span(), Ident::span));
-    let mut warnings = conversions(&field.original.attrs);
+    let mut ignored = conversions(&field.original.attrs);
     if !attrs.flatten() && !container.attrs.transparent() {
-        warnings.extend(two_names(span, attrs.name().serialize_name(), attrs.aliases()));
+        ignored.extend(two_names(span, attrs.name().serialize_name(), attrs.aliases()));
     }
     let has_own_default = matches!(
         (attrs.default(), container.attrs.default()),
@@ -111,27 +119,27 @@ fn of_field(container: &Container<'_>, field: &Field<'_>) -> Vec<Warning> {
     );
     if attrs.skip_deserializing() {
         let effect = ", so the field reads as what is stored";
-        warnings.push(Warning::new(span, "skip_deserializing", effect, "mark it `#[hollowcast(skip)]`"));
+        ignored.push(Ignored::error(span, "skip_deserializing", effect, "mark it `#[hollowcast(skip)]`"));
     } else if has_own_default && is_option(field.ty) {
         let remedy = "use the type without the Option, or apply the default after reading";
-        warnings.push(Warning::new(span, "default = \"…\"", NULL_IN_OPTION, remedy));
+        ignored.push(Ignored::error(span, "default = \"…\"", NULL_IN_OPTION, remedy));
     }
-    warnings
+    ignored
 }
 
-fn conversions(attributes: &[Attribute]) -> Vec<Warning> {
+fn conversions(attributes: &[Attribute]) -> Vec<Ignored> {
     let effect = ", so the value is neither converted nor checked";
     let remedy =
         "declare the type that the dataset stores and convert it yourself, or read with `deserialize`";
     let found = words(attributes, "serde").filter(|word| CONVERSIONS.iter().any(|known| word == known));
-    found.map(|word| Warning::new(word.span(), &word.to_string(), effect, remedy)).collect()
+    found.map(|word| Ignored::error(word.span(), &word.to_string(), effect, remedy)).collect()
 }
 
-/// Warns of a member that is stored under a name which serde does not read.
-fn two_names(span: Span, written: &Name, read: &BTreeSet<Name>) -> Option<Warning> {
+/// Refuses a member that is stored under a name which serde does not read.
+fn two_names(span: Span, written: &Name, read: &BTreeSet<Name>) -> Option<Ignored> {
     let effect = format!(" if the dataset has `{written}`, which serde only writes");
     let remedy = "use one name for both directions, and `alias` for others";
-    (!read.contains(written)).then(|| Warning::new(span, "rename(deserialize = \"…\")", &effect, remedy))
+    (!read.contains(written)).then(|| Ignored::error(span, "rename(deserialize = \"…\")", &effect, remedy))
 }
 
 fn is_option(ty: &Type) -> bool {
@@ -158,13 +166,12 @@ fn words(attributes: &[Attribute], name: &'static str) -> impl Iterator<Item = I
 
 #[cfg(test)]
 mod tests {
-    fn warnings(code: &str) -> Vec<String> {
+    /// Returns the messages of the errors and of the warnings.
+    fn messages(code: &str) -> Vec<String> {
         let expanded = crate::expand(syn::parse_str(code).unwrap()).expect(code).to_string();
-        expanded
-            .split("deprecated = ")
-            .skip(1)
-            .map(|rest| rest.split("SERDE_").next().unwrap().into())
-            .collect()
+        let errors = expanded.split("compile_error").skip(1).map(|rest| format!("error {rest:.99}"));
+        let warnings = expanded.split("deprecated = ").skip(1).map(|rest| format!("warning {rest:.99}"));
+        errors.chain(warnings).collect()
     }
 
     #[test]
@@ -191,9 +198,12 @@ mod tests {
             (r#"struct A { #[serde(rename(deserialize = "b"))] a: u8 }"#, "(rename(deserialize"),
             (r#"#[serde(rename_all(serialize = "lowercase"))] enum A { B }"#, "(rename(deserialize"),
         ] {
-            let found = warnings(code);
+            let found = messages(code);
             assert!(matches!(&found[..], [only] if only.contains(attribute)), "{code}: {found:?}");
-            assert_eq!(warnings(&format!("#[allow(deprecated)] {code}")), [""; 0], "{code}");
+            let is_warning =
+                ["(deny_unknown_fields)", "(default)"].contains(&attribute) || code.contains("] B }");
+            assert_eq!(found[0].starts_with("warning"), is_warning, "{code}");
+            assert_eq!(messages(&format!("#[allow(deprecated)] {code}")), [""; 0], "{code}");
         }
     }
 
@@ -209,7 +219,7 @@ mod tests {
             r#"struct A { #[serde(rename(serialize = "b"), alias = "b")] a: u8 }"#,
             r#"#[serde(tag = "t", rename_all = "lowercase")] enum A { #[serde(skip_serializing)] B(C) }"#,
         ] {
-            assert_eq!(warnings(code), [""; 0], "{code}");
+            assert_eq!(messages(code), [""; 0], "{code}");
         }
     }
 }
