@@ -32,6 +32,10 @@ struct Report {
   # The time since the log last showed the served version as the consumer's target. 0 if it is not reported.
   readsPackedSnapshots @17 :Bool;
   # Whether the consumer can read packed snapshots.
+  neededFields @18 :Text;
+  # The fields that a version must populate for the consumer to accept it, in the form of namedFields. Null for none.
+  presentFields @19 :Text;
+  # The same for the fields that only have to be in the schema.
 
   enum Signatures {
     unknown @0;

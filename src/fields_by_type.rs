@@ -82,3 +82,24 @@ impl<'a> FromIterator<(&'a str, &'a str)> for FieldsByType {
         list
     }
 }
+
+/// What a consumer demands of a field before it accepts a version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Need {
+    /// The version fills it.
+    Values,
+    /// The schema has it.
+    Presence,
+}
+
+impl Need {
+    /// Reads the word by which a program in another language names a need.
+    #[must_use]
+    pub fn parse(word: &str) -> Option<Self> {
+        match word {
+            "needed" => Some(Self::Values),
+            "present" => Some(Self::Presence),
+            _ => None,
+        }
+    }
+}

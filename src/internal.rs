@@ -42,6 +42,7 @@ pub mod prelude {
     pub use crate::schema::infer::shape::ObserveDigits;
     pub use crate::schema::logical::JoinLabels;
     pub use crate::schema::logical::address::HostBits;
+    pub use crate::schema::unfilled_defaults::SchemaDefaults;
     pub use crate::state::dynamic::DynamicRows;
     pub use crate::state::hash_order::TableHashOrder;
     pub use crate::state::index::IndexInternals;
@@ -102,7 +103,8 @@ pub mod error {
 }
 
 pub mod fleet {
-    pub use crate::fleet::demand::{Demand, some_names};
+    pub use crate::fleet::demand::{Demand, Lacking, some_names};
+    pub use crate::fleet::named_fields::NamedFields;
     pub use crate::fleet::parts::missing_parts;
     pub use crate::fleet::process::{expect_end, expect_no_end};
     pub use crate::fleet::starting::{leave_starting, leave_starting_blocking};
@@ -287,7 +289,7 @@ pub mod tools {
 
 pub mod unfilled {
     pub use crate::unfilled::{
-        FieldsByType, Guard, Loss, NextVersion, StoredField, UNFILLED, fields_among, fields_of,
+        FieldsByType, Guard, Loss, Need, NextVersion, StoredField, UNFILLED, fields_among, fields_of,
         filled_fields, refused_losses,
     };
 }

@@ -132,10 +132,22 @@ pub(crate) async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + S
     run_on(None, work).await
 }
 
+tokio::task_local! {
+    static IS_AWAITED: ();
+}
+
+/// Lets the background work of `future` run in the pool, because the program waits for it.
+pub(crate) fn awaited<F: Future>(future: F) -> impl Future<Output = F::Output> {
+    IS_AWAITED.scope((), future)
+}
+
 /// Runs `work` and its parallel iterators on one thread outside of the pool. Otherwise this is the same as [`run`].
 ///
 /// The thread then rests twice as long as it has worked. Despite its priority, a queue of such work would otherwise keep a processor from refreshes.
 pub(crate) async fn run_in_background<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    if IS_AWAITED.try_with(|()| ()).is_ok() {
+        return run(work).await;
+    }
     let work_and_rest = || {
         let started = Instant::now();
         let done = work();

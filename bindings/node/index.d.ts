@@ -159,9 +159,8 @@ export interface Options {
   /** Settings of the store, such as `aws_region`. They prevail over the environment. */
   storageOptions?: Readonly<Record<string, string>>;
   /**
-   * How many milliseconds {@link open} waits for a first version. Default: 30,000. If the host has an older version,
-   * this also limits the wait for the download of the current version, which never exceeds 30 seconds. Without an
-   * older version, it does not interrupt a download or its retries; use `signal` for a deadline.
+   * Limits the whole of {@link open} in milliseconds, including a download. A host that has an older version then
+   * serves it. Default: 30,000 for a first version to appear, and no limit on its download.
    */
   wait?: number;
   /** Ends the wait of {@link open}. Afterwards, it has no effect. */

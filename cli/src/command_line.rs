@@ -60,6 +60,7 @@ const EXIT_STATUS: &str = "Exit status:
   3 invalid input            7 stored data is damaged, missing or not trusted
   8 and 9: see `rollout run --help`
   10 and 11: see `status --help`
+  12: see `pin --help`
 
 Examples:
   hollowcast demo

@@ -71,7 +71,7 @@ impl Session {
             report_reading_ahead(chain.entry());
         }
         let version = resolve(&chain, name.unwrap_or(VersionName::Latest)).await?;
-        Ok(self.loader.load(&chain, Some(version), None).await?)
+        Ok(self.loader.load(&chain, Some(version), None).await?.for_reading())
     }
 }
 

@@ -86,7 +86,7 @@ def accept_break(*writers: str) -> dict[str, str]:
     return dict.fromkeys(writers, "accept-break")
 
 
-# The field would read as 0 after a typed writer, so all refuse to lose it.
+# The field cannot be null after a typed writer, so all refuse to lose it.
 ALL_REFUSE = allow_missing(*WRITERS)
 # The field reads as null, and typed writers only warn.
 TYPED_WARN = allow_missing(*FILES, *SOURCES)

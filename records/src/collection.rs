@@ -77,7 +77,7 @@ impl Publish {
         self
     }
 
-    /// Allows a struct without a stored field that cannot be null. The field then reads as 0 or false.
+    /// Allows a struct without a stored field that cannot be null. Consumers that need the field then refuse the version.
     ///
     /// Only the version that loses the field needs this.
     pub fn allow_missing(self) -> Self {

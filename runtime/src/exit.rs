@@ -38,6 +38,8 @@ pub const CORRUPT: u8 = 7;
 pub const TAKEN_BACK: u8 = 8;
 /// The awaited version does not advance without a person.
 pub const HELD: u8 = 9;
+/// A pin or a rollback has taken effect, but a named consumer will refuse its version.
+pub const NOT_FOLLOWED: u8 = 12;
 
 /// An error in the command line.
 #[derive(Debug, thiserror::Error)]

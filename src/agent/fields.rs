@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::identifiers::Version;
 use crate::lines::word;
 use crate::state::State;
-use crate::unfilled::{FieldWatch, Spelling};
+use crate::unfilled::{FieldWatch, Names, Need, Spelling};
 
 /// The fields of one conversation.
 #[derive(Clone)]
@@ -14,7 +14,7 @@ pub(super) struct Fields {
 }
 
 impl Fields {
-    /// Takes a line `reads STRUCT FIELD [SPELLING]`.
+    /// Takes a line `reads STRUCT FIELD [SPELLING [NEED]]`.
     pub(super) fn add(&self, line: &[String]) {
         let [_, structure, field, rest @ ..] = line else { return };
         let spelling = match rest.first().map(String::as_str) {
@@ -22,9 +22,13 @@ impl Fields {
             Some("similar") => Spelling::Similar,
             _ => Spelling::Exact,
         };
-        self.watch.name_later(|names| {
+        let add = |names: &mut Names| {
             names.by_struct.entry(structure.clone()).or_default().insert((field.clone(), spelling));
-        });
+        };
+        self.watch.name_later(add);
+        if let Some(need) = rest.get(1).and_then(|word| Need::parse(word)) {
+            self.watch.require(need, add);
+        }
     }
 
     /// Returns the lines for the view of `state`.

@@ -186,7 +186,7 @@ fn talk<'a, 'i: 'a>(
             fleet::leave_starting_of(&*reader).await;
         }
         if let Some(consumer) = consumer.get().filter(|_| has_left) {
-            consumer.leave().await;
+            consumer.close().await;
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "derive")]
 mod derived;
+mod first_state;
 mod host;
 pub(crate) mod settings;
 mod start;
@@ -32,7 +33,7 @@ use crate::progress::Progress;
 use crate::schema::{Schema, TypeFilter};
 use crate::state::{Declarations, IndexDefinition, IntervalDefinition, NameListener, State, find_type};
 use crate::store::Dataset;
-use crate::unfilled::{FieldWatch, FieldsByType, filled_fields};
+use crate::unfilled::{FieldWatch, FieldsByType, Need, StoredField, fields_of, lacking_fields};
 
 /// How long [`ConsumerBuilder::start`] waits for the first version of a dataset.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -40,9 +41,10 @@ pub enum Wait {
     /// Until there is one.
     #[default]
     Forever,
-    /// At most this long, and until a running refresh has ended with its [retries](crate::store::RetryOptions). Then the start fails with the reason.
+    /// At most this long, including downloads and retries, or a second longer for the last try. Then the start fails
+    /// with the reason. Zero is the same as `Never`.
     AtMost(Duration),
-    /// Not at all.
+    /// Not at all. The start tries once to load a version, for as long as that takes.
     Never,
 }
 
@@ -93,8 +95,8 @@ pub struct ConsumerBuilder {
 
 /// Consumers that a bus wakes at the same time spread their requests over this time. It hardly delays a version.
 const SPREAD: Duration = Duration::from_millis(20);
-/// How long a start waits for the log if there is a recorded state. A restart must not depend on the store.
-const FIRST_REFRESH: Duration = Duration::from_secs(1);
+/// The time that a refresh of a start gets, even if less is left of the wait.
+const SHORTEST_REFRESH: Duration = Duration::from_secs(1);
 /// The time between two reports. A thousand consumers then send about three requests a second.
 const REPORT_INTERVAL: Duration = Duration::from_secs(300);
 
@@ -304,13 +306,30 @@ impl ConsumerBuilder {
     /// Refuses versions that the generated type `T` cannot read, as a test of [`accept`](Self::accept).
     ///
     /// [`Consumer::table`] protects a running program. This also protects its start, which then serves the last version of the host.
+    /// It also refuses a schema that lacks a field which `T` would read as 0, false or the first value of an enum.
     #[must_use]
     pub fn require<T: OwnedStruct + Introspect>(self) -> Self {
-        let own = Schema::of::<T>().map_err(|error| error.to_string());
-        if let Ok(own) = &own {
-            self.field_watch.name_stored(filled_fields(own, &FieldsByType::default()));
-        }
-        self.accept(move |_, new| Ok(find_type(own.as_ref().map_err(String::as_str)?, new).map(drop)?))
+        let own = match Schema::of::<T>() {
+            Ok(own) => own,
+            Err(error) => {
+                let reason = error.to_string();
+                return self.accept(move |_, _| Err(reason.clone().into()));
+            }
+        };
+        let type_name = own.types()[0].name.clone();
+        let fields = fields_of(&own, &type_name).into_iter().filter(StoredField::reads_as_zero);
+        let needed = FieldsByType::of_type(&type_name, fields.map(|field| field.name));
+        self.field_watch.name_generated(&own);
+        self.field_watch.require(Need::Presence, |names| names.stored.merge(needed.clone()));
+        self.accept(move |_, new| {
+            find_type(&own, new)?;
+            let lacking = lacking_fields(&own, new.schema(), &type_name);
+            let Some(field) = lacking.iter().find(|field| needed.contains(&type_name, field)) else {
+                return Ok(());
+            };
+            let remedy = "publish the field first, or give it a default in the schema of this program";
+            Err(format!("it has no field {field}; {remedy}").into())
+        })
     }
 
     /// Loads only these types, and fetches nothing of the others (keeps semantics 22). Default: all types.
@@ -357,6 +376,7 @@ impl ConsumerBuilder {
     /// [`State::interval_index`](crate::State::interval_index) return it.
     ///
     /// The start or a refresh fails if the version lacks a field of the index, or if the fields make no interval.
+    /// The start also fails if they are plain texts that hold numbers or addresses.
     #[must_use]
     pub fn interval_index(mut self, definition: IntervalDefinition) -> Self {
         self.indexes.intervals.push(definition);
@@ -380,10 +400,10 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Sets how long the start waits for a first version. Default: forever.
+    /// Limits the whole start. Default: no limit.
     ///
-    /// A restart waits for the download of another version for at most 30 s, or for this time if it is shorter. It then
-    /// serves the version that the host has.
+    /// A restart waits for another version and for a compaction for at most 30 s, or for this time if it is shorter. It
+    /// then serves the version that the host has.
     #[must_use]
     pub fn wait(mut self, wait: Wait) -> Self {
         self.wait = wait;
@@ -394,8 +414,8 @@ impl ConsumerBuilder {
     /// (keeps semantics 24).
     /// Afterwards the consumer serves that state, and the refresh continues in the background.
     ///
-    /// By default, the start waits 1 s for the log. If the log names another version, the start waits for up to 30 s
-    /// while the download makes progress. It also runs a compaction that is due, which a short job would never finish.
+    /// By default, the start waits for up to 30 s, unless the store refuses the connection, or brings nothing for 5 s.
+    /// It also runs a compaction that is due, which a short job would never finish.
     #[must_use]
     pub fn first_refresh(mut self, longest: Duration) -> Self {
         self.first_refresh = Some(longest);
@@ -464,8 +484,12 @@ pub trait ConsumerBuilderInternals {
     #[must_use]
     fn name_members(self, type_name: &str, paths: Vec<crate::state::MemberPath>) -> Self;
 
-    /// Lets a restart wait for a download whatever [`wait`](ConsumerBuilder::wait) says, for a front end whose default is not to
-    /// wait for a first version.
+    /// Says that a test of the program refuses versions for the field of a type with this dotted name.
+    #[must_use]
+    fn needs(self, type_name: &str, path: String, need: Need) -> Self;
+
+    /// Lets [`wait`](ConsumerBuilder::wait) limit only the wait for a first version, and no download. This is for the
+    /// default of a front end.
     #[must_use]
     fn waits_for_download(self) -> Self;
 }
@@ -493,6 +517,11 @@ impl ConsumerBuilderInternals for ConsumerBuilder {
 
     fn name_members(self, type_name: &str, paths: Vec<crate::state::MemberPath>) -> Self {
         self.field_watch.name_members(type_name, paths);
+        self
+    }
+
+    fn needs(self, type_name: &str, path: String, need: Need) -> Self {
+        self.field_watch.require(need, |names| names.indexed.insert(type_name, path));
         self
     }
 

@@ -29,7 +29,7 @@ use crate::announce::Announcement;
 use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::{Identity, Membership};
 use crate::format::ManifestReference;
-use crate::identifiers::{Sequence, Version};
+use crate::identifiers::Version;
 use crate::listeners::Listeners;
 use crate::loader::{Chain, Cutoff, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
@@ -64,6 +64,8 @@ pub(super) struct Follower {
     reaper: Arc<Reaper<State>>,
     /// The version of the consumer's own pin.
     pinned: Option<Version>,
+    /// The pin with which it has started.
+    first_pin: Option<Version>,
     /// The hold on the consumer's ring in the log.
     hold: Option<Hold>,
     position: LogPosition,
@@ -122,6 +124,7 @@ impl Follower {
             kept: options.kept,
             reaper: options.reaper,
             pinned: options.pinned,
+            first_pin: options.pinned,
             hold,
             position,
             history: History::default(),
@@ -197,11 +200,6 @@ impl Follower {
     /// The newest log entry that was read. It changes before the consumer moves.
     pub(super) fn entry(&self) -> &Arc<ArcSwapOption<LogEntry>> {
         &self.entry
-    }
-
-    /// The number of the newest entry that the consumer has seen, also before a restart.
-    pub(super) fn seen(&self) -> Sequence {
-        self.position.seen()
     }
 
     /// When the log last confirmed the current version as the target.
@@ -474,6 +472,19 @@ impl Follower {
             elapsed: self.now().saturating_sub(started),
             refused: transfer.refused,
         }
+    }
+
+    /// Returns the error of a start whose wait has ended during a refresh.
+    pub(super) fn start_takes_too_long(&self) -> Error {
+        let dataset = self.loader.dataset();
+        let reason = match dataset.traffic.last_failure() {
+            Some(failure) => format!("check that the store is available; a request has failed: {failure}"),
+            None => "check that the store answers, or allow a longer wait".to_owned(),
+        };
+        Error::new(
+            ErrorKind::Unavailable,
+            format!("no version of {dataset} was loaded within the wait; {reason}"),
+        )
     }
 
     fn no_version(&self) -> Error {

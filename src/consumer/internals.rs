@@ -1,8 +1,11 @@
 //! The internal methods of [`Consumer`].
 
+use std::sync::Arc;
+
 use super::{Consumer, Refresh};
 use crate::announce::BusStatus;
 use crate::error::Result;
+use crate::workers;
 
 /// Methods of [`Consumer`] that only Hollowcast's own crates use.
 pub trait ConsumerInternals {
@@ -15,6 +18,9 @@ pub trait ConsumerInternals {
 
     /// Waits until a running refresh has ended.
     async fn settled(&self);
+
+    /// [Leaves](Consumer::leave) the fleet, and waits until the check of a snapshot has stopped. Drop the consumer next.
+    async fn close(&self);
 }
 
 impl ConsumerInternals for Consumer {
@@ -28,5 +34,14 @@ impl ConsumerInternals for Consumer {
 
     async fn settled(&self) {
         drop(self.shared.follower.lock().await);
+    }
+
+    async fn close(&self) {
+        self.shared.closing.cancel();
+        self.leave().await;
+        let running = Arc::clone(&self.shared.running_check);
+        if running.try_lock().is_err() {
+            workers::run_blocking(move || drop(running.lock())).await;
+        }
     }
 }

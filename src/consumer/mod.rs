@@ -56,6 +56,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
 use tokio::sync::{Mutex, Notify};
+use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::AbortOnDropHandle;
 
 pub use crate::announce::PollOptions;
@@ -90,7 +91,7 @@ use crate::state::{
 };
 use crate::store::Dataset;
 use crate::tasks;
-use crate::unfilled::{FieldWatch, FieldsByType, filled_fields};
+use crate::unfilled::{FieldWatch, filled_fields};
 use follower::Follower;
 use handles::Handles;
 use reaper::Reaper;
@@ -104,6 +105,8 @@ pub struct Consumer {
     shared: Arc<Shared>,
     /// Follow the log, run the scheduler, free retired states.
     tasks: Arc<[AbortOnDropHandle<()>; 3]>,
+    /// An aborted task stops its work on other threads only when the runtime next runs it.
+    _closes_when_dropped: Arc<DropGuard>,
     requested: Arc<RequestedRefreshes>,
     /// `None` for a consumer without a name.
     reporter: Option<Arc<Reporter>>,
@@ -137,6 +140,10 @@ struct Shared {
     handles: Arc<Handles>,
     field_watch: Arc<FieldWatch>,
     listeners: Arc<Listeners<dyn RefreshListener>>,
+    /// Stops the check of a snapshot for good.
+    closing: CancellationToken,
+    /// Held by the thread that checks a snapshot.
+    running_check: Arc<std::sync::Mutex<()>>,
 }
 
 /// Borrows the current state for a short piece of work.
@@ -379,7 +386,7 @@ impl Consumer {
 
     fn name_fields_of<T: OwnedStruct + Introspect>(&self) {
         if let Ok(own) = Schema::of::<T>() {
-            self.shared.field_watch.name_stored(filled_fields(&own, &FieldsByType::default()));
+            self.shared.field_watch.name_generated(&own);
         }
     }
 

@@ -28,7 +28,7 @@ impl Shared {
     }
 
     async fn renew_name(&self) {
-        if !self.identity.name.is_empty() {
+        if !self.identity.name.is_empty() || self.pinned.load().is_some() {
             let renewal = self.follower.lock().await.renewal_of_name();
             workers::run_blocking(renewal).await;
         }

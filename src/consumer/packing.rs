@@ -218,12 +218,19 @@ impl Shared {
         async move {
             let state = self.state.load_full();
             let Some(object) = state.unchecked_snapshot().map(str::to_owned) else { return Ok(()) };
-            let stop = CancellationToken::new();
+            let stop = self.closing.child_token();
             let _stop_when_dropped = stop.clone().drop_guard();
-            let unchecked = Arc::clone(&state);
-            let check =
-                workers::run_in_background(move || Ok(unchecked.check_snapshot(|| stop.is_cancelled())));
-            let Err(failure) = catch_panic(check).await? else { return Ok(()) };
+            let (unchecked, running) = (Arc::clone(&state), Arc::clone(&self.running_check));
+            let check = workers::run_in_background(move || {
+                let _running = running.lock();
+                Ok(unchecked.check_snapshot(|| stop.is_cancelled()))
+            });
+            let checked = catch_panic(check).await?;
+            if self.closing.is_cancelled() {
+                // The rows are not checked, so no job that needs the turn may follow.
+                return std::future::pending().await;
+            }
+            let Err(failure) = checked else { return Ok(()) };
             let error = if failure.is_local {
                 state.fail_check();
                 let error = Error::from(failure.error);

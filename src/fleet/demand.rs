@@ -11,7 +11,8 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::survey::FleetSurveys;
 use crate::identifiers::Version;
 use crate::log::{LogEntry, Tail};
-use crate::schema::FieldsByType;
+use crate::schema::stored_fields::filled_fields;
+use crate::schema::{FieldsByType, Schema};
 use crate::store::Dataset;
 use crate::store::dataset::DatasetInternals;
 
@@ -40,6 +41,15 @@ pub struct Demand {
     pub replaced: Vec<(FieldReader, String)>,
     /// Why the reports could not be read.
     pub failure: Option<String>,
+}
+
+/// The fields for which a program refuses a version.
+#[derive(Clone, Debug, Default)]
+pub struct Lacking {
+    /// Their names.
+    pub fields: BTreeSet<String>,
+    /// Whether the program would also refuse a version whose schema has them without values.
+    pub needs_values: bool,
 }
 
 /// Methods of [`Fleet`] that only Hollowcast's own crates use.
@@ -146,6 +156,26 @@ impl Demand {
         let mut missing = FieldsByType::default();
         reached.by_program().into_values().for_each(|named| missing.merge(named.without(filled)));
         reached.uses(&missing)
+    }
+
+    /// Returns the programs that will refuse a version with this `schema` and these `unfilled` fields, each with the fields that it lacks.
+    #[must_use]
+    pub fn refusals(&self, schema: &Schema, unfilled: &FieldsByType) -> BTreeMap<&str, Lacking> {
+        let (filled, stored) =
+            (filled_fields(schema, unfilled), filled_fields(schema, &FieldsByType::default()));
+        let mut refusals = BTreeMap::<_, Lacking>::new();
+        for FieldReader { program, named, .. } in &self.readers {
+            let Some(named) = named else { continue };
+            let (needed, present) = (named.needed.without(&filled), named.present.without(&stored));
+            if needed.has_fields() || present.has_fields() {
+                let lacking = refusals.entry(&program[..]).or_default();
+                lacking.needs_values |= needed.has_fields();
+                lacking
+                    .fields
+                    .extend(needed.iter().chain(present.iter()).map(|(_, name)| escaped(name).into_owned()));
+            }
+        }
+        refusals
     }
 
     /// Returns a sentence such as "shop reads Item.price" for each program that names one of `fields`.

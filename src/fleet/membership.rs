@@ -12,7 +12,7 @@ use super::process::{self, Neighbours};
 use super::{Details, NamedFields, Place, Report, Trouble, TroubleKind};
 use crate::cache::{Slot, StateDirectory};
 use crate::environment::{Environment, milliseconds};
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::identifiers::{Attempt, DatasetId, Version};
 use crate::log::{LogEntry, Target};
 use crate::part::Part;
@@ -84,6 +84,8 @@ struct Facts {
     probation_ends: Duration,
     /// The version that is being loaded.
     loading: Option<Version>,
+    /// Whether the last refresh has not found an object, such as the log.
+    has_missed_object: bool,
     /// Since when this process serves its version, and when it will have served it for the wait of its rollout.
     served_since: Duration,
     trial_ends: Option<Duration>,
@@ -245,6 +247,7 @@ impl Membership {
             let wait = facts.trial.filter(|_| facts.target == Some(version));
             facts.trial_ends = wait.map(|wait| facts.served_since.saturating_add(wait));
             facts.loading = None;
+            facts.has_missed_object = error.is_some_and(|error| error.kind() == ErrorKind::NotFound);
             facts.version = version;
             facts.attempt = attempt;
             facts.pace = pace;
@@ -268,6 +271,10 @@ impl Membership {
         };
         facts.write(&journal);
         facts.slot = None;
+    }
+
+    pub(super) fn has_missed_object(&self) -> bool {
+        self.facts().has_missed_object
     }
 
     /// Marks the journal as used.

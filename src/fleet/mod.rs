@@ -21,7 +21,7 @@ mod intervention;
 mod journal;
 mod lag;
 mod membership;
-mod named_fields;
+pub(crate) mod named_fields;
 pub(crate) mod parts;
 pub(crate) mod process;
 mod replacement;

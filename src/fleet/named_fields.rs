@@ -9,24 +9,34 @@ pub struct NamedFields {
     pub fields: FieldsByType,
     /// Whether the program may read other fields too, for example because it has only named an index.
     pub is_partial: bool,
+    /// The fields without whose values the consumer refuses a version.
+    pub needed: FieldsByType,
+    /// The fields that it only needs to be in the schema, such as those of its indexes.
+    pub present: FieldsByType,
 }
 
 impl NamedFields {
-    /// Leaves out fields until their JSON has at most `limit` bytes.
+    /// Leaves out fields until the JSON of all lists has at most `limit` bytes.
     pub(super) fn shortened(&self, limit: usize) -> Self {
-        let mut short = self.clone();
-        loop {
-            let mut excess = short.fields.to_json().len().saturating_sub(limit);
-            if excess == 0 || short.fields.0.is_empty() {
-                return short;
-            }
-            short.is_partial = true;
-            while excess > 0
-                && let Some(mut last) = short.fields.0.last_entry()
-            {
-                let name = last.get_mut().pop_last().unwrap_or_else(|| last.remove_entry().0);
-                excess = excess.saturating_sub(name.len() + r#""","#.len());
-            }
+        let [needed, present] = [&self.needed, &self.present].map(|list| shortened(list, limit / 4));
+        let lists = [&needed, &present].into_iter().filter(|list| list.has_fields());
+        let fields = shortened(&self.fields, limit - lists.map(|list| list.to_json().len()).sum::<usize>());
+        Self { is_partial: self.is_partial || fields != self.fields, fields, needed, present }
+    }
+}
+
+fn shortened(fields: &FieldsByType, limit: usize) -> FieldsByType {
+    let mut short = fields.clone();
+    loop {
+        let mut excess = short.to_json().len().saturating_sub(limit);
+        if excess == 0 || short.0.is_empty() {
+            return short;
+        }
+        while excess > 0
+            && let Some(mut last) = short.0.last_entry()
+        {
+            let name = last.get_mut().pop_last().unwrap_or_else(|| last.remove_entry().0);
+            excess = excess.saturating_sub(name.len() + r#""","#.len());
         }
     }
 }
@@ -38,7 +48,7 @@ mod tests {
     #[test]
     fn a_shortened_list_says_that_it_is_partial() {
         let fields = FieldsByType::of_type("Item", ["Item.a", "Item.b", "Item.c"].map(String::from));
-        let named = NamedFields { fields, is_partial: false };
+        let named = NamedFields { fields, ..NamedFields::default() };
         assert_eq!(named.shortened(37), named);
         let short = named.shortened(36);
         assert_eq!(

@@ -128,6 +128,12 @@ impl Report {
         if let Some(named) = details.named.as_ref().map(|named| named.shortened(FIELDS_LENGTH)) {
             root.set_named_fields(named.fields.to_json());
             root.set_reads_other_fields(named.is_partial);
+            if named.needed.has_fields() {
+                root.set_needed_fields(named.needed.to_json());
+            }
+            if named.present.has_fields() {
+                root.set_present_fields(named.present.to_json());
+            }
         }
         if let Some(trouble) = &self.trouble {
             trouble.encode(root.init_trouble());
@@ -159,10 +165,14 @@ impl Report {
         let [attempt, trouble_attempt] = [root.get_attempt(), root.get_trouble_attempt()]
             .map(|stored| (stored != 0).then_some(Attempt(stored)));
         let pace = Some(Duration::from_millis(root.get_pace_ms())).filter(|pace| !pace.is_zero());
-        let named =
-            root.get_named_fields().ok().and_then(|json| FieldsByType::from_json(json.to_str().ok()?));
-        let named =
-            named.map(|fields| Arc::new(NamedFields { fields, is_partial: root.get_reads_other_fields() }));
+        let named = fields(root.get_named_fields()).map(|named| {
+            Arc::new(NamedFields {
+                fields: named,
+                is_partial: root.get_reads_other_fields(),
+                needed: fields(root.get_needed_fields()).unwrap_or_default(),
+                present: fields(root.get_present_fields()).unwrap_or_default(),
+            })
+        });
         let unconfirmed = Duration::from_millis(root.get_unconfirmed_ms());
         let details = Details { checks_signatures, attempt, trouble_attempt, pace, named, unconfirmed };
         Some((report, details))
@@ -210,6 +220,10 @@ impl fmt::Display for TroubleKind {
 /// A report without an attempt counts by its number.
 fn identifies(number: Version, attempt: Option<Attempt>, version: &ManifestReference) -> bool {
     number == version.version && attempt.is_none_or(|attempt| attempt == version.attempt)
+}
+
+fn fields(stored: capnp::Result<capnp::text::Reader<'_>>) -> Option<FieldsByType> {
+    FieldsByType::from_json(stored.ok()?.to_str().ok()?)
 }
 
 fn text(stored: capnp::Result<capnp::text::Reader<'_>>) -> Option<String> {

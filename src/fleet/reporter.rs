@@ -10,10 +10,10 @@ use tokio_util::task::AbortOnDropHandle;
 use super::{Details, Fleet, Membership, Report, is_ending};
 use crate::error::{Classify, ErrorKind};
 use crate::fleet::destination::FleetDestination;
-use crate::store::Dataset;
 use crate::store::dataset::DatasetInternals;
 use crate::store::objects::DatasetObjects;
 use crate::store::web::WebDataset;
+use crate::store::{Dataset, ObjectKind};
 use crate::tasks;
 
 /// The shortest time between two regular reports. Some stores accept one write of an object a second.
@@ -238,8 +238,23 @@ impl Writer {
         if let Some(last) = last.as_ref().filter(|last| !has_news(last)) {
             return last.next_at.saturating_sub(report.uptime);
         }
+        if self.is_dataset_missing().await {
+            return self.interval;
+        }
         *last = Some(self.send(report, details, trial, last.as_ref()).await);
         Duration::ZERO
+    }
+
+    /// Tells whether a report would recreate a dataset that was moved or deleted.
+    ///
+    /// A look at a folder is free. Other stores are asked only after a refresh has missed an object.
+    async fn is_dataset_missing(&self) -> bool {
+        let url = self.dataset.url();
+        if url != self.fleet.home.url() || self.dataset.is_web() {
+            return false;
+        }
+        (url.starts_with("file:") || self.membership.has_missed_object())
+            && self.dataset.fold_list(ObjectKind::Log, None, || true, |_, _| false).await.unwrap_or(false)
     }
 
     async fn send(

@@ -90,6 +90,15 @@ pub struct Loaded {
 }
 
 impl Loaded {
+    /// Lets a value that nobody has written read as null (keeps semantics 38). Writers need the records as they are stored.
+    #[must_use]
+    pub fn for_reading(mut self) -> Self {
+        if let Some(state) = self.state.with_null_defaults() {
+            self.state = Arc::new(state);
+        }
+        self
+    }
+
     /// Gives the state the manifest's list of unfilled fields, unless it has one.
     #[must_use]
     pub(crate) fn with_unfilled_list(mut self) -> Self {

@@ -243,14 +243,7 @@ impl Tail {
         };
         let clock = &self.dataset.environment().clock;
         let started = clock.monotonic();
-        let list = async {
-            let listed = self.highest_from(known.or(expected)).await;
-            if let Ok(Some((tail, _))) = &listed {
-                self.dataset.traffic.note_listed(*tail);
-            }
-            listed
-        };
-        let (listed, read) = tokio::join!(list, read);
+        let (listed, read) = tokio::join!(self.highest_from(known.or(expected)), read);
         Ok((listed?, read.filter(|_| clock.monotonic().saturating_sub(started) < TOGETHER)))
     }
 

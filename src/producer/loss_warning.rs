@@ -16,7 +16,7 @@ use crate::unfilled::{FieldsByType, fields_of, filled_fields};
 pub(super) struct LossWarning {
     version: Version,
     lost: FieldsByType,
-    /// Those that stay in the schema, each with what it reads as.
+    /// Those that stay in the schema.
     emptied: Vec<String>,
     warn: Arc<dyn Fn(&str) + Send + Sync>,
 }
@@ -34,8 +34,7 @@ impl LossWarning {
         for type_name in lost.0.keys() {
             for field in fields_of(after, type_name) {
                 if lost.contains(type_name, &field.name) && next.unfilled.contains(type_name, &field.name) {
-                    let value = field.default.unwrap_or("null");
-                    emptied.insert(format!("{} (it reads as {value})", escaped(&field.name)));
+                    emptied.insert(format!("{} (it reads as null)", escaped(&field.name)));
                 }
             }
         }

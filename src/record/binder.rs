@@ -82,8 +82,9 @@ impl Binder<'_> {
                 return Err(problem("the dataset stores json; mark the field #[hollowcast(json)]"));
             }
             (Shape::Scalar(own, label), stored) if converts(own, label.as_ref(), &node) => {
-                node.is_exact_if_selected =
-                    own.to_string() == schema.type_name(stored) && node.default == DefaultValue::Zero;
+                node.is_exact_if_selected = own.to_string() == schema.type_name(stored)
+                    && node.default == DefaultValue::Zero
+                    && node.unfilled_width.is_none();
                 node.is_exact = node.is_exact_if_selected && node.arm.or(node.some).is_none();
                 node.lacking_label = label.clone().filter(|_| *stored == Type::Text && node.label.is_none());
                 Form::Scalar

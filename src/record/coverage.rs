@@ -41,9 +41,9 @@ impl Coverage {
         self.lacking.keys().cloned().collect()
     }
 
-    /// Returns the refusal to lose these fields, each with its name in manifests and what it would read as.
-    pub(crate) fn refusal<'a>(&self, lost: impl Iterator<Item = (&'a str, &'a str)>) -> crate::Error {
-        let texts = lost.map(|(name, value)| format!("{} would read as {value}", self.lacking[name]));
+    /// Returns the refusal to lose these fields, each under its name in manifests.
+    pub(crate) fn refusal<'a>(&self, lost: impl Iterator<Item = &'a str>) -> crate::Error {
+        let texts = lost.map(|name| format!("{} would lose its values", self.lacking[name]));
         let fields = Vec::from_iter(texts.collect::<BTreeSet<_>>()).join(", ");
         crate::Error::from(problem(format_args!(
             "the struct lacks stored fields: {fields}; keep their names with #[serde(alias)], accept that \

@@ -77,7 +77,7 @@ impl<'p> FieldFilter<'p> {
     pub(crate) fn for_column(&self) -> Option<(ColumnField, ColumnTest)> {
         let node = &self.plan.members[0][self.position];
         let (value, test) = match &self.tests[..] {
-            _ if node.arm.is_some() && node.some.is_some() => return None,
+            _ if node.arm.is_some() && node.some.is_some() || node.unfilled_width.is_some() => return None,
             [Test::Number(number, ranks)] => {
                 (ColumnValue::Number(*number), ColumnTest::of_ranks(*ranks, false))
             }

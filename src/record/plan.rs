@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructDefinition, StructIndex, Type};
 use crate::wire::mapping::MappingError;
 use crate::wire::{ElementSize, data_bits};
@@ -53,6 +54,8 @@ pub(crate) struct Node {
     pub(super) is_group: bool,
     pub(super) is_map_key: bool,
     pub(super) is_nullable: bool,
+    /// The number of its bits, if the value is null in the records where all of them are zero.
+    pub(super) unfilled_width: Option<u32>,
     /// Whether the schema keeps the elements sorted.
     pub(super) is_sorted: bool,
     /// Whether the stored bits are the value, without a conversion, a union or a default.
@@ -108,6 +111,7 @@ impl Node {
             name: String::new(),
             form: Form::Missing,
             is_nullable: matches!(value_type, Type::Text | Type::Data | Type::List(_)),
+            unfilled_width: None,
             is_sorted: label == Some(Logical::Map),
             value_type,
             label,
@@ -136,6 +140,15 @@ impl Node {
                 }
                 None => Self { is_group: true, ..Self::element(Type::Struct(*group), None) },
             },
+            FieldKind::Slot { offset, value_type, default } if schema.default_is_null(parent, field) => {
+                Self {
+                    offset: *offset,
+                    default: data_bits(value_type).map_or(DefaultValue::Zero, |_| default.clone()),
+                    is_nullable: true,
+                    unfilled_width: data_bits(value_type),
+                    ..Self::element(value_type.clone(), schema.logical(parent, field).cloned())
+                }
+            }
             FieldKind::Slot { offset, value_type, default } => Self {
                 offset: *offset,
                 default: default.clone(),

@@ -3,6 +3,7 @@
 use super::Value;
 use super::private::Mapped;
 use super::scalar::problem;
+use crate::fields_by_type::Need;
 use crate::schema::{DeclaredType, Logical, Type};
 
 /// The only field of a struct that holds an option where nothing can be null, as in a list of numbers.
@@ -71,7 +72,7 @@ impl Shape {
 }
 
 /// The name of a Rust type, and that of its variant or "".
-pub(super) type Origin = (&'static str, &'static str);
+pub(crate) type Origin = (&'static str, &'static str);
 
 /// The fields or variants of a type.
 pub struct Compound {
@@ -106,6 +107,33 @@ impl Compound {
     #[must_use]
     pub fn tagged(self, tagging: Tagging) -> Self {
         Self { tagging, ..self }
+    }
+
+    /// Returns the dotted names of the fields without which no record can be read. `outer` has the structs around this one.
+    pub(crate) fn needs(&self, outer: &mut Vec<Origin>) -> Vec<(String, Need)> {
+        let mut needs = Vec::new();
+        outer.push(self.origin);
+        for member in self.flattened().unwrap_or_default() {
+            if member.has_default || member.is_flattened || member.names().any(|name| name != member.name) {
+                continue;
+            }
+            let need = match (member.shape)() {
+                Shape::Optional(_) => continue,
+                // Null reads as no elements.
+                Shape::List(_) | Shape::Set(_) | Shape::Map(_) | Shape::Scalar(Type::Data, _) => {
+                    Need::Presence
+                }
+                Shape::Struct(inner) if !outer.contains(&inner.origin) => {
+                    let inner = inner.needs(outer).into_iter();
+                    needs.extend(inner.map(|(path, need)| (format!("{}.{path}", member.name), need)));
+                    Need::Values
+                }
+                _ => Need::Values,
+            };
+            needs.push((member.name.to_owned(), need));
+        }
+        outer.pop();
+        needs
     }
 
     /// Returns the members, with those of flattened structs in their places.

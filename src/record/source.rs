@@ -149,6 +149,7 @@ impl<'s> Source<'s> {
         !matches!(self.node.form, Form::Missing)
             && self.selects(self.node.arm)
             && self.selects(self.node.some)
+            && self.node.unfilled_width.is_none_or(|width| self.bits(width) != 0)
     }
 
     /// Tells whether the stored bits are the value in this record.

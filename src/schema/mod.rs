@@ -48,6 +48,7 @@ mod tests;
 mod testdata;
 mod text;
 mod type_filter;
+pub(crate) mod unfilled_defaults;
 mod wrappers;
 
 pub(crate) use crate::fields_by_type::FieldsByType;

@@ -5,6 +5,7 @@ use std::fmt;
 
 use super::declaration::DeclaredType;
 use super::labels::Labels;
+use super::unfilled_defaults::UnfilledDefaults;
 use crate::identifiers::TypeId;
 
 /// Index of a struct or group in [`Schema::structs`].
@@ -30,6 +31,7 @@ pub struct Schema {
     pub(crate) structs: Vec<StructDefinition>,
     pub(crate) enums: Vec<EnumDefinition>,
     pub(crate) labels: Labels,
+    pub(crate) unfilled_defaults: UnfilledDefaults,
 }
 
 /// A record type: a struct whose records a dataset publishes.

@@ -15,7 +15,7 @@ pub struct StoredField<'s> {
     pub owner: StructIndex,
     /// The field itself; for an optional group, its value.
     pub field: &'s Field,
-    /// What it reads as if it is not filled, such as "0". `None` if that is null.
+    /// What is stored if it is not filled, such as "0". `None` if that is null.
     pub default: Option<&'static str>,
     /// Its logical type.
     pub label: Option<&'s Logical>,
@@ -28,6 +28,12 @@ impl<'s> StoredField<'s> {
         let mut found = Vec::new();
         add_fields(schema, (owner, owner), "", false, &mut found);
         found
+    }
+
+    /// Tells whether the field cannot be null, and has no default of its own.
+    pub(crate) fn reads_as_zero(&self) -> bool {
+        self.default.is_some()
+            && matches!(self.field.kind, FieldKind::Slot { default: DefaultValue::Zero, .. })
     }
 
     /// Returns the struct that the field holds, directly or in lists.

@@ -270,6 +270,18 @@ impl State {
         Self { unfilled: list.map(Arc::new), ..self }
     }
 
+    /// Returns the state in which the defaults of unfilled fields read as null, unless this one is that state.
+    ///
+    /// The result has another schema, so nothing that was compiled for this state applies to it.
+    pub(crate) fn with_null_defaults(&self) -> Option<Self> {
+        Some(Self {
+            schema: Arc::new(self.schema.with_null_defaults(self.unfilled.as_ref()?)?),
+            #[cfg(feature = "derive")]
+            bindings: Arc::default(),
+            ..self.clone()
+        })
+    }
+
     /// Returns the filter that selects the loaded types.
     #[must_use]
     pub fn filter(&self) -> &TypeFilter {

@@ -77,6 +77,7 @@ impl Dataset {
 
     /// Warns if the request that was first sent at `begun` takes long because of transient errors, of which `error` is the last.
     pub(crate) fn report_failure(&self, begun: Duration, error: &object_store::Error) {
+        self.traffic.note_failure(error);
         let now = self.environment().clock.monotonic();
         if now.saturating_sub(begun) >= PATIENCE && self.store().outage.begins(now) {
             let store = self.store().describe(&self.store().prefix);

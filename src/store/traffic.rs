@@ -1,14 +1,15 @@
 //! Tells a slow download from a stalled one.
 
-use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::error::Error;
+use std::io;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::{StreamExt, TryStreamExt};
 use object_store::{GetResult, GetResultPayload};
 
 use super::Dataset;
-use crate::identifiers::Sequence;
 
 /// Counts the requests of a dataset and of its clones.
 #[derive(Debug, Default)]
@@ -17,8 +18,10 @@ pub(crate) struct Traffic {
     open_requests: AtomicU64,
     /// The requests that have succeeded, and the pieces of bodies that have arrived.
     arrivals: AtomicU64,
-    /// The highest number in the last listing of the log; 0 before the first listing.
-    listed: AtomicU64,
+    /// Whether the last try of a request could not connect.
+    is_refused: AtomicBool,
+    /// The error of the last try that has failed.
+    last_failure: Mutex<Option<String>>,
 }
 
 /// Counts as an open request until it is dropped.
@@ -38,15 +41,27 @@ impl Traffic {
 
     pub(super) fn note_arrival(&self) {
         self.arrivals.fetch_add(1, Relaxed);
+        self.is_refused.store(false, Relaxed);
     }
 
-    pub(crate) fn note_listed(&self, tail: Sequence) {
-        self.listed.store(tail.0, Relaxed);
+    /// Notes a try that will be repeated.
+    pub(super) fn note_failure(&self, error: &object_store::Error) {
+        use io::ErrorKind::{ConnectionRefused, HostUnreachable, NetworkUnreachable};
+        let causes = std::iter::successors(Some(error as &dyn Error), |error| (*error).source());
+        let mut kinds = causes.filter_map(|cause| cause.downcast_ref().map(io::Error::kind));
+        let is_refused =
+            kinds.any(|kind| matches!(kind, ConnectionRefused | HostUnreachable | NetworkUnreachable));
+        self.is_refused.store(is_refused, Relaxed);
+        *self.last_failure.lock().unwrap_or_else(PoisonError::into_inner) = Some(error.to_string());
     }
 
-    /// Returns the tail that the last listing of the log has shown. Its entry may not have been read yet.
-    pub(crate) fn listed(&self) -> Option<Sequence> {
-        Some(self.listed.load(Relaxed)).filter(|number| *number > 0).map(Sequence)
+    /// Tells whether the store is known to be down, and not just slow.
+    pub(crate) fn is_refused(&self) -> bool {
+        self.is_refused.load(Relaxed)
+    }
+
+    pub(crate) fn last_failure(&self) -> Option<String> {
+        self.last_failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Returns `found` with a body whose pieces count as they arrive.

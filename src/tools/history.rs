@@ -8,7 +8,7 @@ use futures::stream::{self, BoxStream, StreamExt};
 use super::json::{FieldComparison, FieldDifference, JsonPrinter};
 use crate::cache::Memory;
 use crate::error::Result;
-use crate::format::{Manifest, ManifestLink};
+use crate::format::{Manifest, ManifestLink, UNFILLED};
 use crate::identifiers::{ContentHash, Version};
 use crate::loader::{Chain, KeyChange, LoadError, VersionLoader};
 use crate::progress::{Progress, Stage, Unit};
@@ -179,7 +179,7 @@ impl OpenHistoryBeside for History {
             async move {
                 let newest = match held {
                     Some(held) if is_newest(&held, loader, &chain).await? => held,
-                    _ => loader.load(&chain, None, None).await?.state,
+                    _ => loader.load(&chain, None, None).await?.for_reading().state,
                 };
                 let links = chain.links().await?;
                 Ok((chain, links, newest))
@@ -203,7 +203,7 @@ async fn is_newest(state: &State, loader: &VersionLoader, chain: &Chain) -> Resu
 
 /// The changes of a record, newest first.
 ///
-/// Each older version costs one request for a small part of its delta, and each change two more. A version without a delta is loaded as a whole. If
+/// Each older version costs one request for a small part of its delta, and each change three more. A version without a delta is loaded as a whole. If
 /// retention deletes versions in the meantime, the history ends early. It also ends at a break whose
 /// previous version is not loadable.
 pub struct Changes<'h> {
@@ -248,35 +248,44 @@ impl<'h> Changes<'h> {
                 },
                 None => None,
             };
-            let change = match before {
-                Some(before) => {
-                    let change = before.change_to(&self.record, &self.type_name)?;
+            let newer = match before {
+                Some(before) if before.is_like(&self.record) => {
                     self.record = before;
-                    change
+                    continue;
                 }
+                Some(before) => std::mem::replace(&mut self.record, before),
+                None if self.record.message.is_none() => break,
                 None => {
                     self.links = &[];
-                    self.record.first_change(link.version, &self.type_name)?
+                    self.record.clone()
                 }
             };
+            let Some(manifest) = self.manifest_of(link).await? else { break };
+            let newer = newer.as_read_in(&manifest);
+            let change = match self.links.first() {
+                Some(parent) if self.record.message.is_some() => {
+                    let Some(earlier) = self.manifest_of(parent).await? else { break };
+                    self.record.as_read_in(&earlier).change_to(&newer, &self.type_name)?
+                }
+                Some(_) => self.record.change_to(&newer, &self.type_name)?,
+                None => newer.first_change(link.version, &self.type_name)?,
+            };
             if let Some(change) = change {
-                return self.entry(link, change).await;
+                let Manifest { version, created_at_ms, writer, message, .. } = manifest;
+                let at = SystemTime::UNIX_EPOCH + Duration::from_millis(created_at_ms);
+                return Ok(Some(HistoryEntry { version, at, writer, message, change }));
             }
         }
+        self.links = &[];
         Ok(None)
     }
 
-    async fn entry(&mut self, link: &ManifestLink, change: RecordChange) -> Result<Option<HistoryEntry>> {
-        let manifest = match self.manifest.take() {
-            Some(manifest) => Some(manifest),
-            None => self.history.unless_deleted(link.version, self.history.manifest_of(link).await).await?,
-        };
-        let Some(Manifest { version, created_at_ms, writer, message, .. }) = manifest else {
-            self.links = &[];
-            return Ok(None);
-        };
-        let at = SystemTime::UNIX_EPOCH + Duration::from_millis(created_at_ms);
-        Ok(Some(HistoryEntry { version, at, writer, message, change }))
+    /// Returns `None` if retention has deleted the version in the meantime.
+    async fn manifest_of(&mut self, link: &ManifestLink) -> Result<Option<Manifest>> {
+        match self.manifest.take() {
+            Some(manifest) => Ok(Some(manifest)),
+            None => self.history.unless_deleted(link.version, self.history.manifest_of(link).await).await,
+        }
     }
 
     /// Returns the record in `parent`, the version before `link`.
@@ -343,6 +352,16 @@ impl VersionRecord {
         Ok(Self { schema: Arc::clone(state.schema()), key, message: row.map(|_| message) })
     }
 
+    fn is_like(&self, other: &Self) -> bool {
+        self.message == other.message && self.schema == other.schema
+    }
+
+    /// Lets the values that nobody has written in the version of `manifest` read as null.
+    fn as_read_in(&self, manifest: &Manifest) -> Self {
+        let marked = self.schema.with_null_defaults(&UNFILLED.read(&manifest.tags));
+        Self { schema: marked.map_or_else(|| Arc::clone(&self.schema), Arc::new), ..self.clone() }
+    }
+
     fn root(&self, type_name: &str) -> Result<Option<(StructIndex, StructReader<'_>)>> {
         let Some(index) = self.schema.find_type(type_name) else { return Ok(None) };
         let root = self.message.as_deref().map(StructReader::root).transpose()?;
@@ -358,9 +377,6 @@ impl VersionRecord {
 
     /// Returns the change from this version to the next one.
     fn change_to(&self, newer: &Self, type_name: &str) -> Result<Option<RecordChange>> {
-        if self.message == newer.message && self.schema == newer.schema {
-            return Ok(None);
-        }
         Ok(match (self.root(type_name)?, newer.root(type_name)?) {
             (None, _) => newer.json(type_name)?.map(RecordChange::Added),
             (Some(_), None) => self.json(type_name)?.map(RecordChange::Removed),

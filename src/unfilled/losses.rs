@@ -13,7 +13,7 @@ use crate::wire::field_values::{self, has_value};
 pub enum Guard {
     /// None, as with `--allow-missing`.
     Nothing,
-    /// Those of fields that would read as 0 or another default.
+    /// Those of fields that cannot be null.
     Defaults,
     /// Also those of fields whose struct gains a field, as in a rename.
     DefaultsAndRenames,
@@ -41,8 +41,6 @@ pub struct Loss {
     pub name: String,
     /// The same without its struct.
     pub path: String,
-    /// What it would read as; `None` for null.
-    pub default: Option<&'static str>,
 }
 
 impl Loss {
@@ -83,11 +81,10 @@ pub fn refused_losses(
         } else {
             retain_with_values(&mut fields, type_name, newest, next);
         }
-        losses.extend(fields.into_iter().map(|StoredField { name, path, default, .. }| Loss {
+        losses.extend(fields.into_iter().map(|StoredField { name, path, .. }| Loss {
             type_name: type_name.clone(),
             name,
             path,
-            default,
         }));
     }
     losses

@@ -13,11 +13,11 @@ mod next;
 mod tests;
 mod watch;
 
-pub use crate::fields_by_type::FieldsByType;
+pub use crate::fields_by_type::{FieldsByType, Need};
 pub use crate::format::UNFILLED;
 pub(crate) use crate::schema::stored_fields::lacking_fields;
 pub use crate::schema::stored_fields::{StoredField, fields_among, fields_of, filled_fields};
 pub use losses::{Guard, Loss, NextVersion, refused_losses};
-pub(crate) use names::Spelling;
+pub(crate) use names::{Names, Spelling};
 pub(crate) use next::{Stated, next_list};
 pub(crate) use watch::FieldWatch;

@@ -29,7 +29,7 @@ pub(crate) struct Names {
     pub(crate) paths: FieldsByType,
     /// The members of classes, by type.
     pub(crate) members: BTreeMap<String, BTreeSet<MemberPath>>,
-    /// The paths of indexes. They do not tell what else the program reads.
+    /// Paths that stand for no field within their last one, as those of indexes. They do not tell what else is read.
     pub(crate) indexed: FieldsByType,
     /// Fields under the names that manifests have for them.
     pub(crate) stored: FieldsByType,
@@ -52,7 +52,8 @@ impl Names {
 
     /// Returns the named fields of the loaded `types`, including those that the schema lacks.
     pub(super) fn resolve(&self, schema: &Arc<Schema>, types: &[String]) -> NamedFields {
-        let mut named = NamedFields { fields: self.resolve_by_struct(schema, types), is_partial: false };
+        let mut named =
+            NamedFields { fields: self.resolve_by_struct(schema, types), ..NamedFields::default() };
         for type_name in types {
             let Some(index) = schema.find_type(type_name) else { continue };
             let root = schema.record_type(index).structure;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use super::names::Names;
-use super::{FieldsByType, fields_of, filled_fields};
+use super::{FieldsByType, Need, fields_of, filled_fields};
 use crate::advice::escaped;
 use crate::fleet::{Membership, NamedFields};
 use crate::identifiers::Version;
@@ -18,6 +18,12 @@ pub(crate) struct FieldWatch(Mutex<Watched>);
 #[derive(Default)]
 struct Watched {
     names: Names,
+    /// Those without whose values the consumer refuses a version.
+    needed: Names,
+    /// Those that it only needs to be in the schema.
+    present: Names,
+    /// The fields of generated code that it cannot read as null.
+    never_null: FieldsByType,
     served: Option<Served>,
     /// Whether `unfilled` and the report lag behind `names` or `served`.
     is_stale: bool,
@@ -44,7 +50,7 @@ impl FieldWatch {
         watched.membership = membership.map(Arc::downgrade).unwrap_or_default();
     }
 
-    /// Adds names, and warns at once if the served version does not fill them.
+    /// Adds names, and updates the status and the report at once.
     pub(crate) fn name(&self, add: impl FnOnce(&mut Names)) {
         self.name_later(add);
         self.update();
@@ -56,6 +62,27 @@ impl FieldWatch {
         if is_new {
             self.name(|names| names.stored.merge(fields));
         }
+    }
+
+    /// Adds the fields of generated code, whose getters return a default for a number that the version does not fill.
+    pub(crate) fn name_generated(&self, own: &Schema) {
+        for record_type in own.types() {
+            let fields =
+                fields_of(own, &record_type.name).into_iter().filter(|field| field.default.is_some());
+            let fields = FieldsByType::of_type(&record_type.name, fields.map(|field| field.name));
+            self.locked().never_null.merge(fields);
+        }
+        self.name_stored(filled_fields(own, &FieldsByType::default()));
+    }
+
+    /// Adds names for which the consumer refuses versions, so that `pin` and `rollback` can tell.
+    pub(crate) fn require(&self, need: Need, add: impl FnOnce(&mut Names)) {
+        let mut watched = self.locked();
+        add(match need {
+            Need::Values => &mut watched.needed,
+            Need::Presence => &mut watched.present,
+        });
+        watched.is_stale = true;
     }
 
     /// Adds names, which count from the next question on. That is cheaper for many calls in a row.
@@ -122,7 +149,7 @@ impl NameListener for FieldWatch {
 }
 
 impl Watched {
-    /// Returns a warning of the fields that were filled, or not named, until now.
+    /// Returns a warning of the fields that generated code reads as their defaults from now on.
     fn update(&mut self) -> Option<String> {
         let served = self.served.as_ref().filter(|_| self.is_stale)?;
         self.is_stale = false;
@@ -133,14 +160,21 @@ impl Watched {
         named.fields.0.retain(|_, fields| served.has_chosen_types || !fields.is_empty());
         let before = std::mem::replace(&mut self.unfilled, served.unfilled(&named));
         if let Some(membership) = self.membership.upgrade() {
+            let resolved = |names: &Names| names.resolve(&served.schema, &served.types).fields;
+            named.needed = resolved(&self.needed).iter().collect();
+            named.present = resolved(&self.present).without(&named.needed);
             membership.set_named_fields(named);
         }
         let news = self.unfilled.iter().filter(|name| before.binary_search(name).is_err());
-        let news: Vec<_> = news.map(|name| escaped(name).into_owned()).collect();
+        let never_null = self.never_null.names();
+        let news: Vec<_> = news
+            .filter(|name| never_null.contains(&name[..]))
+            .map(|name| escaped(name).into_owned())
+            .collect();
         let dataset = self.dataset.as_ref().filter(|_| !news.is_empty())?;
         let them = if news.len() == 1 { "it" } else { "them" };
         Some(format!(
-            "{dataset}: version {} does not populate {}, so this program reads {them} as null, 0 or another default; \
+            "{dataset}: version {} does not populate {}, so generated code reads {them} as 0 or another default; \
              stop reading {them}, or restore {them} in the producer",
             served.version,
             news.join(", ")
@@ -175,8 +209,8 @@ impl Served {
 impl State {
     /// Returns the sorted names of the fields that this version does not fill, such as `Item.price`.
     ///
-    /// Such a field is still in the schema, but its producer no longer writes it, so it reads as null, 0 or another
-    /// default. The list covers all loaded types, and is empty for a version of a producer that does not tell.
+    /// Such a field is still in the schema, but its producer no longer writes it, so it reads as null.
+    /// The list covers all loaded types, and is empty for a version of a producer that does not tell.
     /// [`Status::unfilled_fields`](crate::consumer::Status::unfilled_fields) has only those that the program names.
     #[must_use]
     pub fn unfilled_fields(&self) -> Vec<String> {

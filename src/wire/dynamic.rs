@@ -1,8 +1,9 @@
 //! Reads records by a schema that is known only at run time.
 //!
 //! An absent pointer without a default is [`DynamicValue::Null`], which differs from an empty value (keeps semantics 30). Fields that are newer than
-//! the record read as their defaults (keeps semantics 25).
+//! the record read as their defaults (keeps semantics 25), or as null if the version does not fill them.
 
+use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{DefaultValue, Field, FieldKind, FieldPath, Schema, StructDefinition, StructIndex, Type};
 
 use super::dynamic_value::{DynamicList, DynamicValue, EnumValue};
@@ -80,7 +81,21 @@ impl<'a> DynamicStruct<'a> {
             FieldKind::Group(group) => {
                 Ok(DynamicValue::Struct(Self { schema: self.schema, structure: *group, reader: self.reader }))
             }
+            FieldKind::Slot { offset, value_type, .. }
+                if self.schema.default_is_null(self.definition(), field)
+                    && self.has_default(*offset, value_type) =>
+            {
+                Ok(DynamicValue::Null)
+            }
             FieldKind::Slot { offset, value_type, default } => self.slot(*offset, value_type, default),
+        }
+    }
+
+    #[cold]
+    fn has_default(self, offset: u32, value_type: &Type) -> bool {
+        match data_bits(value_type) {
+            Some(width) => self.reader.bits(offset, width) == 0,
+            None => matches!(self.reader.pointer(offset), Ok(Pointer::Null)),
         }
     }
 

@@ -92,6 +92,13 @@ impl Number {
         Self { word: (first_bit / 64) as u32, shift: (first_bit % 64) as u32, mask, default, scale }
     }
 
+    /// Tells whether the number has its default in a struct.
+    #[inline]
+    #[must_use]
+    pub fn is_default(&self, at: StructReader<'_>) -> bool {
+        (at.data_word(self.word) >> self.shift) & self.mask == 0
+    }
+
     /// Returns the rank of the number in a struct.
     #[inline(always)]
     #[must_use]

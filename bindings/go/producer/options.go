@@ -77,7 +77,7 @@ func AllowShrink() Option { return flag("--allow-shrink") }
 // AllowEmpty allows [All] to remove all records of a type, and a first version without records.
 func AllowEmpty() Option { return flag("--allow-empty") }
 
-// AllowMissing allows structs to lack stored fields that then read as 0 or false, as HOLLOWCAST_ALLOW_MISSING=1 does.
+// AllowMissing allows structs to lack stored numbers and bools that cannot be null, as HOLLOWCAST_ALLOW_MISSING=1 does.
 func AllowMissing() Option { return flag("--allow-missing") }
 
 // KeepType ends the warning about a stored type that this call does not write, because another one does.

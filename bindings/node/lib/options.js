@@ -4,7 +4,6 @@
 const { fileURLToPath } = require("./builtins.js").url;
 const { nameOf } = require("./shape.js");
 
-const DEFAULT_WAIT_MS = 30_000;
 const DEFAULT_POSITION_WAIT_MS = 60_000;
 
 /** @typedef {[expected: string, test: (value: any) => boolean]} Rule */
@@ -160,7 +159,7 @@ function settingsOf(url, options) {
   check(options, RULES);
   options.indexes?.forEach((index) => checkNames(index, ["name", "type", "fields", "kind", "ignoreCase"]));
   checkNames(options.part ?? {}, ["index", "count", "types"]);
-  const { name, types, version, pollInterval, indexes = [], storageOptions = {}, wait = DEFAULT_WAIT_MS } = options;
+  const { name, types, version, pollInterval, indexes = [], storageOptions = {}, wait } = options;
   // A worker thread has variables of its own, which the addon cannot see.
   const variables = Object.fromEntries(Object.entries(process.env).filter(([name]) => name.startsWith("HOLLOWCAST_")));
   return {
@@ -179,7 +178,7 @@ function settingsOf(url, options) {
     packed: options.packed,
     pollInterval: pollInterval && finite(pollInterval),
     pace: finite(options.pace ?? 0),
-    wait: finite(wait),
+    wait: wait && finite(wait),
     indexes: indexes.map(({ name, type, fields, kind = "hash", ignoreCase = false }) => ({
       name,
       type: nameOf(type),

@@ -110,7 +110,7 @@ impl Request {
                 Box::pin(consumer.wait_for_position_within(&position, milliseconds(timeout))).await?;
             }
             (Self::Close, Some(consumer)) => {
-                consumer.leave().await;
+                consumer.close().await;
                 return Ok(Outcome::Closed);
             }
         }

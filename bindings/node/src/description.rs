@@ -19,18 +19,12 @@ pub(crate) fn of_state(state: &State, handle: usize) -> Value {
             "part": table.part().map(|part| json!({"index": part.index(), "count": part.count()})),
         })
     });
-    let indexes = state.indexes().iter().map(|index| {
-        let mut described = of_index(&index.definition().name, &index.definition().type_name, index.fields());
-        described["rangeWarnings"] =
-            (1..=index.fields().len()).map(|values| index.range_warning(values)).collect();
-        described
-    });
-    let intervals = state.interval_indexes().iter().map(|index| {
-        let mut described =
-            of_index(index.definition().name(), index.definition().type_name(), index.fields());
-        described["warning"] = index.warning().into();
-        described
-    });
+    let indexes = state.indexes().iter();
+    let indexes = indexes
+        .map(|index| of_index(&index.definition().name, &index.definition().type_name, index.fields()));
+    let intervals = state.interval_indexes().iter();
+    let intervals = intervals
+        .map(|index| of_index(index.definition().name(), index.definition().type_name(), index.fields()));
     json!({
         "handle": handle,
         "version": state.version().0,
@@ -73,6 +67,8 @@ fn of_field(schema: &Schema, parent: &StructDefinition, at: usize, field: &Field
         "isInUnion": field.discriminant.is_some(),
         "inner": inner_struct(schema, field).map(|inner| inner.0),
         "isOptional": optional.is_some(),
+        // Nothing that was compiled for a version which fills the field may be used again.
+        "defaultIsNull": schema.default_is_null(parent, field),
         "position": at,
         "scalar": scalar,
         "listDepth": value.value_type().map_or(0, list_depth),

@@ -10,6 +10,7 @@ use hollowcast::internal::cache::StateDirectory;
 use hollowcast::internal::consumer::{ConsumerSettings, Meter};
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::state::DeclaredIndex;
+use hollowcast::internal::unfilled::Need;
 use hollowcast::{Consumer, Dataset, Version};
 use hollowcast_nats::NatsBus;
 use serde::Deserialize;
@@ -17,6 +18,9 @@ use serde::Deserialize;
 use crate::failure::{Failure, Result};
 use crate::mailbox::{Outcome, Sender};
 use crate::shortage::collector;
+
+/// How long `open` waits for a first version by default. It does not limit a download.
+const DEFAULT_WAIT: Duration = Duration::from_secs(30);
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -32,6 +36,9 @@ pub(crate) struct Options {
     has_tests: bool,
     /// The dotted names in the shapes of `require` and of indexes, with their types.
     named_fields: Vec<(String, Vec<String>)>,
+    /// The fields for which `require` refuses versions: the type, the dotted name, and the word of a [`Need`].
+    #[serde(default)]
+    needs: Vec<(String, String, String)>,
     version: Option<u64>,
     poll_interval: Option<f64>,
     #[serde(default)]
@@ -40,7 +47,7 @@ pub(crate) struct Options {
     state_directory: Option<PathBuf>,
     storage_options: BTreeMap<String, String>,
     trust: Option<PathBuf>,
-    wait: f64,
+    wait: Option<f64>,
     variables: BTreeMap<String, String>,
 }
 
@@ -83,7 +90,7 @@ impl Options {
             part: self.part.map(|part| (part.index, part.count, part.types)),
             indexes: indexes.collect::<Result<_>>()?,
             pinned: self.version.map(Version),
-            wait: Some(milliseconds(self.wait)),
+            wait: Some(self.wait.map_or(DEFAULT_WAIT, milliseconds)),
             poll: self.poll_interval.map(milliseconds),
             pace: Some(milliseconds(self.pace)),
             variables: self.variables,
@@ -97,6 +104,14 @@ impl Options {
             .listener(Arc::new(sender.clone()));
         for (type_name, fields) in self.named_fields {
             builder = builder.name_fields(&type_name, fields);
+        }
+        for (type_name, path, need) in self.needs {
+            if let Some(need) = Need::parse(&need) {
+                builder = builder.needs(&type_name, path, need);
+            }
+        }
+        if self.wait.is_none() {
+            builder = builder.waits_for_download();
         }
         if let Some(url) = self.bus {
             builder = builder.bus(&bus(&url)?);

@@ -8,7 +8,7 @@ from typing import Any
 from . import _native, _threads
 from ._arguments import Names, names
 from ._class_reader import check_required_class
-from ._classes import MemberPath, member_paths
+from ._classes import MemberPath, member_paths, needed_paths
 from ._errors import InvalidError
 from ._state import State
 
@@ -39,6 +39,20 @@ class Acceptance:
     def required_members(self) -> list[tuple[str, list[MemberPath]]]:
         """The fields of the classes in `require`, each class after the name of its type."""
         return [(name, member_paths(cls)) for name, cls in self._classes]
+
+    def needs(self, *, with_values: bool) -> list[tuple[str, str]]:
+        """The fields for which `require` refuses a version, each after its type.
+
+        Args:
+            with_values: Chooses the fields that need values, or else those that only the schema must have.
+        """
+        named = [(name, path) for name, fields in self._required.items() for path in fields if with_values]
+        return named + [
+            (name, path)
+            for name, cls in self._classes
+            for path, needs_value in needed_paths(cls).items()
+            if needs_value == with_values
+        ]
 
     @contextlib.contextmanager
     def starting(self) -> Iterator[_native.Candidates | None]:
@@ -82,6 +96,9 @@ class Acceptance:
                     return f"{name} has no field {field}"
                 if expected and not _is_spelled(*found, expected):
                     return f"{name}.{field} is {' '.join(found).strip()}, but the program expects {expected}"
+                if state.lacks_values(name, field):
+                    remedy = "restore the field in the producer, or remove it from require"
+                    return f"it does not populate {name}.{field}; {remedy}"
         for name, cls in self._classes:
             try:
                 check_required_class(state, name, cls)

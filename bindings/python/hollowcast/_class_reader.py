@@ -1,15 +1,13 @@
 """Matches a class with a stored type, and turns the values of its records into objects."""
 
-import contextlib
 import functools
 import inspect
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sized
 from typing import Any, NamedTuple, TypeVar
 
 from . import _arrays, _native, _scalars, _validated
-from ._classes import CACHED_CLASSES, LIMITS, Hint, Member, MemberPath, Misfit, member_paths, members_of
+from ._classes import CACHED_CLASSES, Hint, Member, MemberPath, Misfit, member_paths, members_of
 from ._errors import InvalidError
-from ._log import logger
 from ._missing import NAME_ADVICE, MissingMembers
 from ._scalars import Convert, same
 from ._stored import Schema, Stored, Struct
@@ -104,10 +102,9 @@ def plan_of(cls: Any, type_name: str, schema: str, unfilled: frozenset[str] | No
     """
     matcher = _Matcher(unfilled)
     reader = matcher.reader_of(cls, Schema(schema).types[type_name])
-    if unfilled is None:
-        for warning in matcher.missing.warnings:
-            logger.warning("%s", warning)
-    steps = reader.steps
+    steps, refusals = reader.steps, matcher.missing.refusals
+    if refusals and unfilled is not None:
+        raise InvalidError(refusals[0])
     by_version: dict[tuple[int, int], _native.Selection] = {}
 
     def selection_for(state: _native.State) -> _native.Selection:
@@ -124,6 +121,8 @@ def plan_of(cls: Any, type_name: str, schema: str, unfilled: frozenset[str] | No
 
     def make(*values: object) -> object:
         try:
+            if refusals:
+                raise NeedsVersion
             return reader.from_values(values)
         except Misfit as error:
             raise InvalidError(f"cannot read {error}") from error.__cause__
@@ -134,12 +133,15 @@ def plan_of(cls: Any, type_name: str, schema: str, unfilled: frozenset[str] | No
     parameters = inspect.signature(cls).parameters.values()
     positional = [each.name for each in parameters if each.kind is each.POSITIONAL_OR_KEYWORD]
     is_in_order = positional[: len(steps)] == [step.member.argument for step in steps]
+    takes_values = is_in_order and not (
+        reader.absent or refusals or any(step.needs_conversion for step in steps)
+    )
     return ClassPlan(
         fields=[step.name for step in steps],
         member_paths=member_paths(cls, matcher.stored_members()),
         arrays=[step.array_maker for step in steps],
         make=make,
-        constructor=cls if is_in_order and not any(step.needs_conversion for step in steps) else None,
+        constructor=cls if takes_values else None,
         are_optional=[step.member.hint.is_optional for step in steps],
     )
 
@@ -153,7 +155,7 @@ def check_required_class(state: _native.State, type_name: str, cls: Any) -> None
     reader = matcher.reader_of(cls, Schema(state.schema()).types[type_name])
     if matcher.missing.refusals:
         raise InvalidError(matcher.missing.refusals[0])
-    needy = filter(_needs_value, matcher.stored_members())
+    needy = [member for member in matcher.stored_members() if not member.takes_null or member.min_length]
     endings = tuple(f".{name}" for member in needy for name in member.names)
     if not any(name.endswith(endings) for name in unfilled):
         return
@@ -184,12 +186,14 @@ class _ObjectReader:
         # A member with several stored names has a step for each of them, the preferred name first.
         self.steps: list[_Step] = []
         self.has_aliases = False
+        # The arguments of optional members that have neither a stored field nor a default.
+        self.absent: dict[str, object] = {}
 
     def from_dict(self, record: dict[str, Any]) -> object:
         return self.from_values(tuple(record.get(step.name) for step in self.steps))
 
     def from_values(self, values: tuple[object, ...]) -> object:
-        arguments = {}
+        arguments = self.absent.copy()
         for (member, _, _, convert), value in (
             self._first_values(values) if self.has_aliases else zip(self.steps, values)
         ):
@@ -215,47 +219,25 @@ class _ObjectReader:
         """Tries the unfilled names last. After an upsert, some records still have a value there."""
         present = [(step, value) for step, value in candidates if value is not None]
         if (unfilled := self._unfilled) is None:
-            if len(present) > 1 or present and _may_be_absent(*present[0]):
+            if len(present) > 1:
                 raise NeedsVersion
             return (present or candidates)[0]
         filled = [each for each in candidates if each[0].name not in unfilled]
         with_value = [each for each in filled if each[1] is not None]
-        return (
-            with_value
-            or [each for each in present if not _may_be_absent(*each)]
-            or filled
-            or present
-            or candidates
-        )[0]
+        return (with_value or present or filled or candidates)[0]
 
     def _check_limits(self, **arguments: object) -> object:
         """Stands in for the constructor, and refuses what pydantic would refuse in an unfilled field."""
         unfilled = self._unfilled or frozenset()
         filled = {step.member.attribute for step in self.steps if step.name not in unfilled}
         for member, *_ in self.steps:
-            if member.attribute in filled or (value := arguments.get(member.argument)) is None:
-                continue
-            for name, bound in member.limits:
-                # pydantic may still convert the value or the bound.
-                with contextlib.suppress(TypeError):
-                    if not LIMITS[name](value, bound):
-                        raise Misfit(
-                            f"{self._class.__name__}.{member.attribute}: the version does not populate it, "
-                            f"and {value!r} breaks the limit {name}={bound}; relax that limit"
-                        )
+            value = arguments.get(member.argument)
+            if member.attribute not in filled and isinstance(value, Sized) and len(value) < member.min_length:
+                raise Misfit(
+                    f"{self._class.__name__}.{member.attribute}: the version does not populate it, "
+                    f"and {value!r} breaks the limit min_length={member.min_length}; relax that limit"
+                )
         return object()
-
-
-def _may_be_absent(step: _Step, value: object) -> bool:
-    """An unfilled field that cannot be null has 0 in each record."""
-    return isinstance(value, int | float) and not value and not step.stored.is_optional
-
-
-def _needs_value(member: Member) -> bool:
-    """Tells whether the null or the 0 of an unfilled field may be unreadable."""
-    hint = member.hint
-    takes_null = member.has_default or hint.is_optional or hint.kind in ("list", "map", "array")
-    return not takes_null or hint.kind == "enum" or bool(hint.literals or member.limits)
 
 
 def _null(hint: Hint, convert: Convert) -> object:
@@ -301,6 +283,8 @@ class _Matcher:
                     reader.has_aliases = True
             else:
                 self.missing.note(place, member, struct, members)
+                if not member.has_default:
+                    reader.absent[member.argument] = None
         if not reader.steps:
             problem = f"{struct.name} has none of the fields of the class {cls.__name__}"
             is_misnamed = any(member.attribute in struct.fields for member in members)

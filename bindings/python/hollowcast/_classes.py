@@ -3,7 +3,6 @@
 import dataclasses
 import functools
 import inspect
-import operator
 import sys
 import types
 import typing
@@ -68,14 +67,6 @@ _PYDANTIC_TIMES: dict[str, type] = {
     "PastDatetime": datetime,
     "FutureDatetime": datetime,
 }
-# The limits of pydantic that a 0 or an empty collection can break, each with its test of a value and a bound.
-LIMITS: dict[str, abc.Callable[[Any, Any], bool]] = {
-    "gt": operator.gt,
-    "ge": operator.ge,
-    "lt": operator.lt,
-    "le": operator.le,
-    "min_length": lambda value, bound: len(value) >= bound,
-}
 
 
 @dataclass(frozen=True)
@@ -113,7 +104,7 @@ class Member:
         name: The name under which it is published.
         names: All names that it reads in a dataset, the preferred name first.
         argument: Its name in the constructor.
-        limits: The names in `LIMITS` that pydantic applies to the stored value, each with its bound.
+        min_length: The limit that pydantic applies to the stored value, which an empty collection can break.
     """
 
     attribute: str
@@ -123,7 +114,17 @@ class Member:
     hint: Hint
     has_default: bool
     is_published: bool = True
-    limits: tuple[tuple[str, Any], ...] = ()
+    min_length: int = 0
+
+    @property
+    def may_be_absent(self) -> bool:
+        """Whether the class can do without the field."""
+        return self.has_default or self.hint.is_optional
+
+    @property
+    def takes_null(self) -> bool:
+        """Whether the class can do without a value. Null reads as an empty collection."""
+        return self.may_be_absent or self.hint.kind in ("list", "map", "array")
 
     @property
     def is_local(self) -> bool:
@@ -205,12 +206,12 @@ def _pydantic_members(cls: Any, is_read: bool) -> abc.Iterator[Member]:
             _refuse_decoders(field.metadata, place)
             hint = _Hints(place, is_read, is_validated=is_read).of_field(field.annotation)
             read = tuple(dict.fromkeys(names))
-            has_default, limits = not field.is_required(), _limits(cls, attribute, field)
-            yield Member(attribute, aliases[0], read, read[0], hint, has_default, not field.exclude, limits)
+            has_default, least = not field.is_required(), _min_length(cls, attribute, field)
+            yield Member(attribute, aliases[0], read, read[0], hint, has_default, not field.exclude, least)
 
 
-def _limits(cls: Any, attribute: str, field: Any) -> tuple[tuple[str, Any], ...]:
-    """Returns no limits if a validator of the program may replace the value before they apply."""
+def _min_length(cls: Any, attribute: str, field: Any) -> int:
+    """Returns 0 if a validator of the program may replace the value before the limit applies."""
     marks, decorators = [*field.metadata, *_marks(field.annotation)], cls.__pydantic_decorators__
     validators = [each.info for each in decorators.model_validators.values()]
     for each in decorators.field_validators.values():
@@ -218,9 +219,8 @@ def _limits(cls: Any, attribute: str, field: Any) -> tuple[tuple[str, Any], ...]
             validators.append(each.info)
     is_prepared = any(type(mark).__name__ in _PYDANTIC_PREPARERS for mark in marks)
     if is_prepared or any(each.mode != "after" for each in validators):
-        return ()
-    bounds = ((name, getattr(mark, name, None)) for mark in marks for name in LIMITS)
-    return tuple((name, bound) for name, bound in bounds if bound is not None)
+        return 0
+    return max((getattr(mark, "min_length", None) or 0 for mark in marks), default=0)
 
 
 def _marks(annotation: Any) -> list[Any]:
@@ -405,4 +405,17 @@ def member_paths(
         is_nested = hint.kind == "class" and hint.type not in (*outer, cls)
         inner = member_paths(hint.type, stored, (*outer, cls)) if is_nested else []
         paths += [[member.names, *path] for path in inner] if inner and not is_in_map else [[member.names]]
+    return paths
+
+
+def needed_paths(cls: Any, outer: tuple[type, ...] = ()) -> dict[str, bool]:
+    """Returns the dotted names of the fields that a class cannot do without, and whether each needs a value too."""
+    paths = {}
+    for member in members_of(cls, is_read=True):
+        if member.may_be_absent or len(member.names) > 1:
+            continue
+        name, hint = member.names[0], member.hint
+        paths[name] = not member.takes_null
+        if hint.kind == "class" and hint.type not in (*outer, cls):
+            paths |= {f"{name}.{path}": need for path, need in needed_paths(hint.type, (*outer, cls)).items()}
     return paths

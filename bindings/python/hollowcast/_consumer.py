@@ -79,8 +79,8 @@ def open(
         leave_on_sigterm: Installs a handler of SIGTERM, so that the signal does not count as a crash. The process
             leaves the fleet, and then the signal does what it did before. Outside the main thread, it only warns.
         metrics_name: The label `dataset` in `Metrics`. Default: the name of the dataset.
-        wait: Seconds to wait for a first version; `math.inf` for no limit. Default: no wait. A number below 30
-            also limits the wait for a download if the host has an older version.
+        wait: Limits the whole start in seconds, including a download; `math.inf` for no limit. A host that has an
+            older version then serves it. Default: no wait for a first version, and no limit on its download.
         poll: Seconds between two checks for a new version.
         pace: The fewest seconds between two new versions. Take-backs, pins, waits for a position and `refresh` are
             not paced.
@@ -126,6 +126,8 @@ def open(
         "acceptance": acceptance,
         "required_fields": acceptance.required_fields,
         "required_members": acceptance.required_members,
+        "needed_fields": acceptance.needs(with_values=True),
+        "present_fields": acceptance.needs(with_values=False),
         "packed": packed,
         "name": name,
         "ring": ring,

@@ -1,4 +1,4 @@
-"""Words the errors and warnings for the members of a class that a stored struct lacks."""
+"""Words the errors for the members of a class that a stored struct lacks."""
 
 from collections.abc import Iterable
 
@@ -10,20 +10,18 @@ NAME_ADVICE = "set populate_by_name=True in the model's configuration"
 
 
 class MissingMembers:
-    """Collects the members that get their defaults.
+    """Judges the members that a struct lacks. They get their defaults, or else `None` if they are optional.
 
     Attributes:
-        warnings: One for each such member.
-        refusals: One for each default that hides a stored value. Only `require` raises these.
+        refusals: One for each such member that would hide a stored value.
     """
 
     def __init__(self, unfilled: frozenset[str]) -> None:
         self._unfilled = unfilled
-        self.warnings: list[str] = []
         self.refusals: list[str] = []
 
     def note(self, place: str, member: Member, struct: Struct, readers: Iterable[Member]) -> None:
-        """Raises `InvalidError` if the member has no default. `readers` are all members that read the struct."""
+        """Raises `InvalidError` if the member needs a value. `readers` are all members that read the struct."""
         if member.is_local:
             return
         names, own = " or ".join(member.names), f"{struct.name}.{member.attribute}"
@@ -36,6 +34,5 @@ class MissingMembers:
         else:
             reason = f"{struct.name} has no field {names}, only {', '.join(struct.fields)}"
             refusal = f"{reason}: rename {place}, or give it a default"
-        if not member.has_default:
+        if not member.may_be_absent:
             raise InvalidError(refusal)
-        self.warnings.append(f"{place} gets its default, because {reason}")

@@ -31,7 +31,8 @@ def pin(
 
     Raises:
         NotFoundError: The dataset or the version does not exist.
-        ConflictError: The version was aborted, or `"previous"` follows a rollback.
+        ConflictError: The version was aborted, or `"previous"` follows a rollback. Or the pin has taken
+            effect, but a named consumer will refuse the version, because it lacks a field.
         InvalidError: The time is in the future.
     """
     with warning_of_notes() as notes:
@@ -99,7 +100,8 @@ def rollback(
 
     Raises:
         NotFoundError: The dataset or the version does not exist.
-        ConflictError: Another producer owns the dataset.
+        ConflictError: Another producer owns the dataset. Or the rollback has taken effect, but a named
+            consumer will refuse the version, because it does not populate a field.
     """
     with warning_of_notes() as notes:
         place = location(

@@ -1,7 +1,6 @@
 """The records of one type."""
 
 import itertools
-import warnings
 from collections.abc import Callable, Iterable, Iterator
 from datetime import date, time
 from decimal import Decimal
@@ -13,7 +12,6 @@ from . import _native
 from ._arguments import Names, names
 from ._class_reader import NeedsVersion, read_selected, selection_of_class
 from ._errors import InvalidError
-from ._notes import NoteWarning
 from ._pandas import HiddenFromPandas, key_in_column, to_pandas
 from ._values import Address
 
@@ -197,12 +195,12 @@ class Table(_Rows[R]):
             sort: The fields to sort by. `"-elevation"` sorts downwards; null is always last.
             limit: The most records to return.
         """
-        state, search = self._read_for(filters), _search(filters, select, sort, limit)
+        state, search = self._read(), _search(filters, select, sort, limit)
         return read_selected(_native.State.find, state, self.name, search, self._selection)
 
     def count(self, *filters: str) -> int:
         """Returns the number of records for which all filters hold; see `find`."""
-        return self._read_for(filters).count(self.name, filters)
+        return self._read().count(self.name, filters)
 
     def to_arrow(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
@@ -212,9 +210,7 @@ class Table(_Rows[R]):
         Records are stored row by row, so this is a copy, which all processors build. Without filters, `sort`
         and `limit`, the rows have no particular order.
         """
-        return _arrow(
-            self._read_for(filters), self.name, _search(filters, select, sort, limit), self._selection
-        )
+        return _arrow(self._read(), self.name, _search(filters, select, sort, limit), self._selection)
 
     def to_pandas(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
@@ -225,20 +221,13 @@ class Table(_Rows[R]):
         Floats with NaN, and times in other units than microseconds, get an `ArrowDtype`.
         """
         return to_pandas(
-            _arrow(self._read_for(filters), self.name, _search(filters, select, sort, limit), self._selection)
+            _arrow(self._read(), self.name, _search(filters, select, sort, limit), self._selection)
         )
 
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         """Copies all records for any library that reads the Arrow C interface."""
         batches = self._read().batches(self.name, _search((), (), (), None), self._selection)
         return batches.__arrow_c_stream__(requested_schema)
-
-    def _read_for(self, filters: tuple[str, ...]) -> _native.State:
-        """Returns the state, and warns the caller of a search of filters that may not mean what they seem to."""
-        state = self._read()
-        for warning in state.warnings(self.name, filters):
-            warnings.warn(warning, NoteWarning, stacklevel=3)
-        return state
 
 
 def _arrow(

@@ -122,7 +122,7 @@ class _Decoders:
         readers = [member for members in classes.values() for member in members]
         for cls, members in classes.items():
             shape = [(each, [name for name in each.names if name in struct.fields]) for each in members]
-            if all(names or member.has_default for member, names in shape):
+            if all(names or member.may_be_absent for member, names in shape):
                 for member, names in shape:
                     if not names:
                         self._missing.note(f"{cls.__name__}.{member.attribute}", member, struct, readers)
@@ -134,7 +134,7 @@ def _fits(shape: _Shape, present: dict[str, Any]) -> bool:
     for member, names in shape:
         value = next((present[name] for name in names if name in present), None)
         if value is None:
-            if not (member.has_default or member.hint.is_optional):
+            if not member.may_be_absent:
                 return False
         elif member.hint.literals and value not in member.hint.literals:
             return False
@@ -146,6 +146,8 @@ def _nulls(shape: _Shape, present: dict[str, Any]) -> Iterator[str]:
     for member, names in shape:
         if names and member.hint.is_optional and present.keys().isdisjoint(names):
             yield names[0]
+        elif not names and not member.has_default:
+            yield member.names[0]
 
 
 def _scalar(stored: Stored, options: _Options) -> Convert | None:

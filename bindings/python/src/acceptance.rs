@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hollowcast::consumer::ConsumerBuilder;
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::{FieldKind, Schema, StructIndex, Type};
 use pyo3::prelude::*;
 
@@ -95,6 +96,16 @@ pub(crate) fn field_type(schema: &Schema, structure: StructIndex, path: &str) ->
         }
         let Type::Struct(inner) = stored.innermost() else { return None };
         field_type(schema, *inner, rest.strip_prefix('.')?)
+    })
+}
+
+/// Tells whether one of the fields along a dotted name is `unfilled`.
+pub(crate) fn is_unfilled(schema: &Schema, structure: StructIndex, path: &str, unfilled: &[String]) -> bool {
+    StoredField::of_struct(schema, structure).iter().any(|field| match path.strip_prefix(&field.path) {
+        Some("") => unfilled.contains(&field.name),
+        rest => rest.and_then(|rest| rest.strip_prefix('.')).zip(field.inner_struct()).is_some_and(
+            |(rest, inner)| unfilled.contains(&field.name) || is_unfilled(schema, inner, rest, unfilled),
+        ),
     })
 }
 

@@ -10,6 +10,7 @@ use hollowcast::consumer::{HoldReason, Memory, Packing, Refresh, RefreshListener
 use hollowcast::internal::cache::CacheError;
 use hollowcast::internal::consumer::{ConsumerSettings, Meter};
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::Need;
 use hollowcast::{Error, Version};
 use pyo3::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -43,6 +44,10 @@ struct Options {
     indexes: Vec<Definition>,
     required_fields: BTreeMap<String, Vec<String>>,
     required_members: Vec<(String, crate::classes::MemberPaths)>,
+    /// The fields without whose values `require` refuses a version, each after its type.
+    needed_fields: Vec<(String, String)>,
+    /// The fields that it only needs to be in the schema.
+    present_fields: Vec<(String, String)>,
     name: String,
     ring: Option<String>,
     wait: Option<f64>,
@@ -131,7 +136,13 @@ impl Consumer {
         let meter = Meter::new(options.metrics_name.as_deref());
         let required = std::mem::take(&mut options.required_fields).into_iter();
         let members = std::mem::take(&mut options.required_members).into_iter();
-        let builder = hollowcast::Consumer::builder(&dataset);
+        let mut builder = hollowcast::Consumer::builder(&dataset);
+        for (fields, need) in
+            [(&options.needed_fields, Need::Values), (&options.present_fields, Need::Presence)]
+        {
+            builder =
+                fields.iter().fold(builder, |builder, (name, path)| builder.needs(name, path.clone(), need));
+        }
         let builder = match options.wait {
             _ if options.is_inherited => builder.first_refresh(FIRST_REFRESH_OF_CHILD),
             Some(_) => builder,
@@ -287,7 +298,8 @@ impl Consumer {
     /// Leaves the fleet, and ends the waits of other threads, which keep the consumer alive.
     fn close(&self, py: Python<'_>) -> PyResult<()> {
         self.is_closed.send_replace(true);
-        self.leave(py)
+        let consumer = Arc::clone(&self.consumer);
+        join(py, self.threads.spawn(async move { consumer.close().await }))
     }
 
     /// Keeps the consumer from being dropped, so that the end of its process counts as a death.

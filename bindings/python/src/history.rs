@@ -66,12 +66,14 @@ pub(crate) fn diff(
             loader = loader.with_types(TypeFilter::only(type_name));
         }
         let chain = Chain::open(&dataset).await?;
-        let newer = loader.load(&chain, versions.1.map(Version), None).await?;
+        let newer = loader.load(&chain, versions.1.map(Version), None).await?.for_reading();
         let before = newer.state.version().0.checked_sub(1).filter(|before| *before > 0);
         let none =
             || Error::new(ErrorKind::NotFound, "there is no version before the first one to compare it with");
-        let older =
-            loader.load(&chain, Some(Version(versions.0.or(before).ok_or_else(none)?)), Some(&newer)).await?;
+        let older = loader
+            .load(&chain, Some(Version(versions.0.or(before).ok_or_else(none)?)), Some(&newer))
+            .await?
+            .for_reading();
         let types = Difference::between(&older.state, &newer.state)?;
         if let (Some(name), []) = (type_name, &types[..]) {
             return Err(Error::new(ErrorKind::NotFound, format!("neither version has the type {name}")));

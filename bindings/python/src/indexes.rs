@@ -4,7 +4,6 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use hollowcast::State;
 use hollowcast::dynamic::KeyValue;
-use hollowcast::internal::prelude::*;
 use hollowcast::internal::state::DeclaredIndex;
 use hollowcast::schema::{Logical, Schema, StructIndex, Type};
 use hollowcast::state::{Index, IndexError, IndexField, IndexValue, IntervalIndex, Row};
@@ -71,18 +70,8 @@ impl<'s> Declared<'s> {
         (schema, structure): (&Schema, StructIndex),
         Question(method, key, end, is_reverse, limit): &Question<'_>,
     ) -> Result<Vec<Row<'s>>> {
-        let py = key.py();
         let (key, end) = (self.as_stored(schema, structure, key)?, self.as_stored(schema, structure, end)?);
         let (key, end, limit) = (values(&key)?, values(&end)?, limit.unwrap_or(usize::MAX));
-        let warning = match self {
-            Self::Keys(index) => index.range_warning(key.len().max(end.len())).filter(|_| method == "range"),
-            Self::Intervals(index) => index.warning(),
-        };
-        if let Some(warning) = warning {
-            let category = py.import("hollowcast")?.getattr("NoteWarning")?;
-            // The program is the caller of the method of `Index` that has called `_search`.
-            py.import("warnings")?.call_method1("warn", (warning, category, 3))?;
-        }
         let directed = |rows: &mut dyn DoubleEndedIterator<Item = Row<'s>>| -> Vec<Row<'s>> {
             if *is_reverse { rows.rev().take(limit).collect() } else { rows.take(limit).collect() }
         };

@@ -5,13 +5,14 @@ use std::time::Duration;
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::announce::flush;
 use hollowcast::internal::loader::{Chain, VersionName};
+use hollowcast::internal::log::LogEntry;
 use hollowcast::internal::prelude::*;
 use hollowcast::producer::CycleOptions;
 use hollowcast::rollout::parse_ring;
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Dataset, Error, ErrorKind, Operator, Producer, Schema};
 use hollowcast_records::internal::describe::notes::{
-    of_holds, of_other_pins, of_pinned_fields, of_pinned_parts, of_rollout,
+    of_holds, of_other_pins, of_pinned_parts, of_refusals, of_rollout,
 };
 use hollowcast_records::publication::Rollback;
 use pyo3::prelude::*;
@@ -49,9 +50,23 @@ pub(crate) fn pin(
         let entry = pinned.await?.entry;
         notes.add(of_other_pins(&entry, &ring));
         notes.add(of_pinned_parts(&dataset, &entry, &ring).await);
-        notes.add(Box::pin(of_pinned_fields(&dataset, &entry, &ring)).await);
-        Ok(())
+        check_consumers(&dataset, &entry, &ring, notes).await
     })
+}
+
+/// Fails if a named consumer will refuse the target of a ring.
+async fn check_consumers(
+    dataset: &Dataset,
+    entry: &LogEntry,
+    ring: &str,
+    notes: &Notes,
+) -> hollowcast::Result<()> {
+    let refusals = Box::pin(of_refusals(dataset, entry, ring)).await;
+    let refusals = refusals.map_err(|warning| notes.add([warning])).unwrap_or_default();
+    if refusals.is_empty() {
+        return Ok(());
+    }
+    Err(Error::new(ErrorKind::Conflict, format!("the change has taken effect, but {}", refusals.join("; "))))
 }
 
 /// Returns the version that the consumers of the ring go to.
@@ -103,6 +118,7 @@ pub(crate) fn rollback(
         flush(&*bus).await;
         let receipt = receipt?;
         notes.add(of_holds(&receipt.after));
+        check_consumers(&dataset, &receipt.after, "", notes).await?;
         Ok(Outcome::of_cycle(&receipt.outcome))
     })
 }

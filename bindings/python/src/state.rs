@@ -10,11 +10,11 @@ use hollowcast::schema::{Type, TypeIndex};
 use hollowcast::state::{Row, Table};
 use hollowcast_records::export::Exporter;
 use hollowcast_records::filter::{Condition, Found, Query};
-use hollowcast_records::internal::warning;
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use rayon::prelude::*;
 
+use crate::acceptance::is_unfilled;
 use crate::error::{Failure, Result};
 use crate::fork::Reading;
 use crate::indexes::{Declared, Question};
@@ -169,10 +169,15 @@ impl State {
         table.parts().nth(part).map(|rows| rows.map(make).collect()).transpose()
     }
 
-    /// Returns a warning for each filter that may not mean what it seems to.
-    fn warnings(&self, name: &str, filters: Vec<String>) -> Result<Vec<String>> {
-        let index = self.index(name)?;
-        Ok(filters.into_iter().filter_map(|filter| warning(&self.state, index, &filter)).collect())
+    /// Tells whether the version does not fill a field, and no record has a value in it, as some have after an upsert.
+    fn lacks_values(&self, py: Python<'_>, name: &str, path: &str) -> Result<bool> {
+        let (schema, table) = (self.state.schema(), self.table(name)?);
+        if table.is_empty()
+            || !is_unfilled(schema, structure_of(schema, table), path, &self.state.unfilled_fields())
+        {
+            return Ok(false);
+        }
+        Ok(self.count(py, name, vec![format!("{}!=null", serde_json::Value::from(path))])? == 0)
     }
 
     fn count(&self, py: Python<'_>, name: &str, filters: Vec<String>) -> Result<u64> {

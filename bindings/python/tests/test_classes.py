@@ -162,12 +162,12 @@ def test_a_misfit_is_refused_by_name_at_the_start(publish_json):
             hollowcast.open("items", require=[dataclass_of(**annotations)])
 
 
-def test_nulls_defaults_and_unknown_members(publish_json, caplog):
+def test_nulls_defaults_and_unknown_members(publish_json):
     publish_json({"note": None, "color": "pink"}, "--column=note=Text")
     items = hollowcast.open("items")
     lenient = make_dataclass("Item", [("note", str, field(default="-")), ("later", int, field(default=7))])
     assert items[lenient][1] == lenient("-", 7)
-    assert "Item.later gets its default" in caplog.text
+    assert items[dataclass_of(id=int, later=int | None)][1].later is None
     with pytest.raises(InvalidError, match="Item.note: found null"):
         items[dataclass_of(note=str)][1]
     with pytest.raises(InvalidError, match="Item.color: 'pink' is not a valid Color"):
@@ -274,7 +274,7 @@ def test_bad_objects_publish_nothing():
         ([Item(1, "2")], {}, "Item.price: expected .*, found str"),
         ([Item(1, 2), {"id": 2}], {}, "expected Item, found dict"),
         ([Part("a")], {"key": "name"}, "new_type=True"),
-        ([dataclass_of(id=int)(1)], {}, "Item.price would read as 0.*allow_missing=True"),
+        ([dataclass_of(id=int)(1)], {}, "Item.price would lose its values.*allow_missing=True"),
         ([dataclass_of(id=int, price=str)(1, "a")], {}, "accept_break=True"),
         ([dataclass_of(id=int, price=float | None)(1, None)], {}, "widen=True"),
         ([Item(1, 2)], {"columns": {"price": "Text"}}, "`columns` has no effect"),

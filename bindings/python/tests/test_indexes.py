@@ -110,14 +110,11 @@ def test_intervals_take_the_values_of_python():
 def test_ranges_over_plain_texts_name_the_type() -> None:
     record = {"id": 1, "from": "8:00", "to": "12:00", "net": "10.0.0.0/8"}
     hours = IndexDefinition("hours", "Site", ["id", "from", "to"], "interval")
-    consumer = opened([record], hours, IndexDefinition("net", "Site", "net", "interval"), "Site.to")
-    with pytest.warns(hollowcast.NoteWarning, match="--column from=time --column to=time") as caught:
-        consumer.index("hours").get((1, "9:00"))
-    assert caught[0].filename == __file__
-    with pytest.warns(hollowcast.NoteWarning, match="--column net=network"):
-        consumer.index("net").get("10.1.2.3")
-    with pytest.warns(hollowcast.NoteWarning, match="--column to=time"):
-        consumer.index("Site.to").range("9:00")
+    with pytest.raises(InvalidError, match="--column from=time --column to=time"):
+        opened([record], hours)
+    with pytest.raises(InvalidError, match="--column net=network"):
+        opened([record], IndexDefinition("net", "Site", "net", "interval"))
+    assert ids(opened([record], "Site.to").index("Site.to").range("1", "2")) == [1]
 
 
 def test_bands_are_checked_and_take_fractions() -> None:

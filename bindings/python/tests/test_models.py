@@ -24,7 +24,7 @@ def publish(record, **options):
 @pytest.mark.parametrize(
     "settings", [{"populate_by_name": True}, {"validate_by_name": True, "validate_by_alias": False}]
 )
-def test_a_model_reads_its_own_names_beside_its_aliases(settings, caplog):
+def test_a_model_reads_its_own_names_beside_its_aliases(settings):
     class Size(pydantic.BaseModel, alias_generator=to_camel, **settings):
         in_cm: int = 0
 
@@ -38,7 +38,6 @@ def test_a_model_reads_its_own_names_beside_its_aliases(settings, caplog):
     items = hollowcast.open("items", require=Item)
     assert items[Item][1] == Item.model_validate(record) != Item()
     assert items.status().unfilled_fields == []
-    assert "gets its default" not in caplog.text
     hollowcast.rollback("items", 1)
     items.refresh()
     assert items.status().unfilled_fields == ["Item.BoxSizes.in_cm", "Item.box_sizes", "Item.is_blocked"]
@@ -193,15 +192,15 @@ def test_a_union_does_not_see_the_members_that_a_record_lacks(extra):
 
 
 @pytest.mark.parametrize("is_in_union", [False, True])
-def test_a_name_that_the_model_does_not_accept_is_refused_only_by_require(is_in_union, caplog):
+def test_a_name_that_the_model_does_not_accept_is_an_error(is_in_union):
     class User(pydantic.BaseModel, alias_generator=to_camel):
         name: str
         is_blocked: bool = False
 
     cls = create_model("Item", user=User | str if is_in_union else User)
     publish({"user": {"name": "a", "is_blocked": True}})
-    assert not hollowcast.open("items")[cls][1].user.is_blocked
-    assert "User.is_blocked gets its default" in caplog.text and "populate_by_name" in caplog.text
+    with pytest.raises(InvalidError, match="User.is_blocked cannot be read.*populate_by_name"):
+        hollowcast.open("items")[cls][1]
     with pytest.raises(InvalidError, match="User.is_blocked cannot be read.*populate_by_name"):
         hollowcast.open("items", require=cls)
 

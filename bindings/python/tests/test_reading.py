@@ -122,14 +122,11 @@ def test_a_written_schema_reads_as_in_json_and_parquet(command):
     assert items.to_arrow(sort="colour").to_pylist() == pq.read_table("items.parquet").to_pylist()
 
 
-def test_ordering_texts_by_a_number_warns_the_caller(tmp_path, recwarn):
+def test_ordering_texts_by_a_number_is_an_error(tmp_path):
     records = [{"id": 1, "size": "8"}, {"id": 2, "size": "12"}]
     hollowcast.publish(tmp_path / "caps", records, type="Cap", key="id")
     caps = hollowcast.open(tmp_path / "caps")["Cap"]
     for search in (caps.find, caps.count, caps.to_arrow, caps.to_pandas):
-        with pytest.warns(hollowcast.NoteWarning, match="size>10: size has the type Text") as caught:
+        with pytest.raises(hollowcast.InvalidError, match="size>10: size has the type Text"):
             search("id>0", "size>10")
-        assert [warning.filename for warning in caught] == [__file__]
-    recwarn.clear()
     assert caps.count('size>"10"', "id>0") == 2
-    assert not recwarn.list

@@ -1,6 +1,7 @@
 """A program is told of the fields that it names and its version does not fill."""
 
 import time
+from dataclasses import make_dataclass
 
 import pytest
 
@@ -14,18 +15,55 @@ def _grown():
     hollowcast.publish("items", [{"id": 1, "rank": 2, "size": {"cm": 3}, "title": "Tea"}])
 
 
-def test_require_and_indexes_name_what_a_rollback_leaves_unfilled(caplog):
-    with hollowcast.open("items", require={"Item": ["size"]}, indexes="Item.rank") as items:
+def test_an_index_names_what_a_rollback_leaves_unfilled():
+    with hollowcast.open("items", indexes="Item.rank") as items:
         assert items.status().unfilled_fields == []
         hollowcast.rollback("items", 1)
         items.refresh()
-        items.refresh()
-        assert items.status().unfilled_fields == ["Item.Size.cm", "Item.rank", "Item.size"]
-        assert 'hollowcast_dataset_unfilled_fields{dataset="items"} 3' in hollowcast.Metrics(items).text()
-    deadline = time.monotonic() + 40
-    while "does not populate" not in caplog.text and time.monotonic() < deadline:
-        time.sleep(0.02)
-    assert caplog.text.count("version 3 does not populate Item.Size.cm, Item.rank, Item.size, so this") == 1
+        assert items.status().unfilled_fields == ["Item.rank"]
+        assert 'hollowcast_dataset_unfilled_fields{dataset="items"} 1' in hollowcast.Metrics(items).text()
+
+
+@pytest.mark.parametrize("path", ["size", "size.cm", "rank"])
+def test_require_refuses_a_version_that_does_not_populate_a_field(path):
+    with hollowcast.open("items", require={"Item": [path]}) as items:
+        hollowcast.rollback("items", 1)
+        with pytest.raises(hollowcast.InvalidError, match=f"does not populate Item.{path};"):
+            items.refresh()
+        assert items["Item"][1]["rank"] == 2
+
+
+def test_a_number_that_nobody_wrote_is_none_or_an_error():
+    priced = make_dataclass("Item", [("id", int), ("price", float)])
+    optional = make_dataclass("Item", [("id", int), ("price", float | None)])
+    hollowcast.publish("prices", [make_dataclass("Item", [("id", int)])(1)], key="id")
+    hollowcast.publish("prices", [priced(1, 9.5)])
+    with (
+        hollowcast.open("prices", require=priced) as needs,
+        hollowcast.open("prices", require=optional) as takes,
+    ):
+        hollowcast.rollback("prices", 1)
+        with pytest.raises(hollowcast.InvalidError, match="Item.price"):
+            needs.refresh()
+        takes.refresh()
+        assert takes["Item"][1] == {"id": 1, "price": None}
+        assert takes["Item"].to_arrow().to_pylist() == [{"id": 1, "price": None}]
+        assert takes[optional][1] == optional(1, None)
+        with pytest.raises(hollowcast.InvalidError, match="Item.price"):
+            takes[priced][1]
+        takes.pin(1)
+        assert takes[optional][1] == optional(1, None)
+
+
+@pytest.mark.parametrize("undo", [hollowcast.pin, hollowcast.rollback])
+def test_an_undo_that_a_named_consumer_cannot_follow_takes_effect_and_raises(undo, command):
+    with hollowcast.open("items", name="shop", require={"Item": ["rank"]}):
+        deadline = time.monotonic() + 40
+        while "shop" not in str(command("schema", "items", "--readers")) and time.monotonic() < deadline:
+            time.sleep(0.02)
+        with pytest.raises(hollowcast.ConflictError, match="taken effect, but shop will refuse.*Item.rank"):
+            undo("items", 1)
+    assert hollowcast.open("items")["Item"][1].get("rank") is None
 
 
 def test_select_names_its_fields():

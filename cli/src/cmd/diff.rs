@@ -131,8 +131,8 @@ impl Diff {
             None => before_newest(chain.entry())?,
         };
         let to = resolve(&chain, self.to.unwrap_or(VersionName::Latest)).await?;
-        let older = session.loader.load(&chain, Some(from), None).await?;
-        let newer = session.loader.load(&chain, Some(to), Some(&older)).await?;
+        let older = session.loader.load(&chain, Some(from), None).await?.for_reading();
+        let newer = session.loader.load(&chain, Some(to), Some(&older)).await?.for_reading();
         Ok([older, newer])
     }
 
@@ -173,7 +173,7 @@ impl Diff {
             }
         }
         let version = resolve(&chain, name.unwrap_or(VersionName::Latest)).await?;
-        Ok(session.loader.load(&chain, Some(version), None).await?)
+        Ok(session.loader.load(&chain, Some(version), None).await?.for_reading())
     }
 }
 

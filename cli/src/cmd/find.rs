@@ -10,7 +10,7 @@ use hollowcast::schema::Schema;
 use hollowcast::state::Row;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast_records::filter::{Condition, FilterError, Query, Selection};
-use hollowcast_records::internal::{containing_warning, is_connective, warning};
+use hollowcast_records::internal::is_connective;
 use hollowcast_records::publication::NoOverlap;
 use hollowcast_records::record_json;
 use rayon::prelude::*;
@@ -94,12 +94,9 @@ impl Find {
             self.containing.as_deref().into_iter().try_fold(query, Query::containing)?.sort_by(&self.sort)?;
         let selection =
             (!self.select.is_empty()).then(|| Selection::new(schema, index, &self.select)).transpose()?;
-        let asked = self.containing.as_ref().and_then(|question| containing_warning(state, index, question));
-        for warning in self.filters.iter().filter_map(|filter| warning(state, index, filter)).chain(asked) {
-            message(format!("warning: {warning}"));
-        }
+        let periods = self.periods(&dataset).await;
+        self.check_by_rules(&periods, name, None)?;
         if self.count {
-            self.warn_by_rules(&dataset, name, None).await;
             print_json(&query.limit(0).find()?.matches)?;
         } else {
             let usual = if self.containing.is_some() && !self.all { 1 } else { usize::MAX };
@@ -108,23 +105,35 @@ impl Find {
                 message(format_args!("not found: {}", escaped(question)));
                 return Ok(exit::NOT_FOUND);
             }
-            let hides_matches = usual == 1 && self.limit.is_none() && found.matches > 1;
-            self.warn_by_rules(&dataset, name, hides_matches.then_some(&conditions[..])).await;
+            if usual == 1 && self.limit.is_none() && found.matches > 1 {
+                self.check_by_rules(&periods, name, Some(&conditions))?;
+            }
             print_rows(schema, name, &found.rows, selection.as_ref())?;
         }
         Ok(exit::DONE)
     }
 
-    /// Compares a question for a range with the stored rules on periods. The answer does not depend on them, so they need not be readable.
-    async fn warn_by_rules(&self, dataset: &Dataset, type_name: &str, filters: Option<&[Condition]>) {
-        let Some(question) = self.containing.as_ref().filter(|question| question.contains(',')) else {
-            return;
-        };
-        let Ok(Some(revision)) = rules::read(dataset).await else { return };
+    /// Reads the stored rules on periods, if the question is for a range. They need not be readable.
+    async fn periods(&self, dataset: &Dataset) -> Vec<NoOverlap> {
+        if !self.containing.as_ref().is_some_and(|question| question.contains(',')) {
+            return Vec::new();
+        }
+        let Ok(Some(revision)) = rules::read(dataset).await else { return Vec::new() };
         let periods = revision.rules.iter().filter(|rule| rule.kind == "no-overlap");
-        let mut periods = periods.filter_map(|rule| rule.text.parse::<NoOverlap>().ok());
-        if let Some(warning) = periods.find_map(|rule| rule.warning(type_name, question, filters)) {
-            message(format!("warning: {question}: {warning}"));
+        periods.filter_map(|rule| rule.text.parse().ok()).collect()
+    }
+
+    /// Refuses a question that reads the periods otherwise than their rule.
+    fn check_by_rules(
+        &self,
+        periods: &[NoOverlap],
+        type_name: &str,
+        filters: Option<&[Condition]>,
+    ) -> Result<()> {
+        let Some(question) = &self.containing else { return Ok(()) };
+        match periods.iter().find_map(|rule| rule.conflict(type_name, question, filters)) {
+            Some(conflict) => Err(Usage(format!("{}: {conflict}", escaped(question))).into()),
+            None => Ok(()),
         }
     }
 }

@@ -2,8 +2,9 @@
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::Dataset;
 use hollowcast::internal::loader::{Chain, VersionName};
-use hollowcast::internal::log::Target;
+use hollowcast::internal::log::{LogEntry, Target};
 use hollowcast::operator::OperatorOutcome;
 use hollowcast::rollout::{Staging, parse_ring};
 use serde_json::json;
@@ -27,6 +28,8 @@ use crate::session::{explained, operator};
 /// `previous` is the version that everyone had before the latest release; it is refused while everyone is pinned at an
 /// older version. To pin an aborted version, give its number. Times are UTC unless they have a time zone, and must not
 /// be in the future.
+///
+/// If a named consumer needs or indexes a field that the version lacks, the pin takes effect, but the exit status is 12.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast pin ./data/airports previous
@@ -86,7 +89,6 @@ impl Pin {
         let decided = operator.pin(ring, version, &self.message).await?;
         bus::warn_if_missing(common, &dataset);
         notes::of_pinned_parts(&dataset, &decided.entry, ring).await.into_iter().for_each(message);
-        Box::pin(notes::of_pinned_fields(&dataset, &decided.entry, ring)).await.into_iter().for_each(message);
         report(&decided, ring, common, |target, is_new| {
             let already = match &target.hold {
                 Some(hold) if !is_new => format!(" already {}", author_of(hold)),
@@ -97,8 +99,19 @@ impl Pin {
                 "pinned at version {}{already}; `hollowcast unpin{option}` releases it\n",
                 target.version()
             )
-        })
+        })?;
+        Ok(check_consumers(&dataset, &decided.entry, ring).await)
     }
+}
+
+/// Names the consumers that will refuse the target of a ring, and returns the exit status.
+pub(super) async fn check_consumers(dataset: &Dataset, entry: &LogEntry, ring: &str) -> u8 {
+    let refusals =
+        Box::pin(notes::of_refusals(dataset, entry, ring)).await.map_err(message).unwrap_or_default();
+    for refusal in &refusals {
+        message(format_args!("error: {refusal}"));
+    }
+    if refusals.is_empty() { exit::DONE } else { exit::NOT_FOLLOWED }
 }
 
 impl Unpin {

@@ -11,11 +11,12 @@ use hollowcast::producer::{CycleOptions, Producer};
 use hollowcast::schema::Schema;
 use hollowcast_records::publication;
 
+use super::pin::check_consumers;
 use super::publish::{report, report_dry_run};
 use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
 use crate::bus;
+use crate::describe::holds::DEFAULT_RING;
 use crate::describe::notes;
-use crate::exit;
 use crate::output::message;
 use crate::progress::bars;
 use crate::session::{explained, memory, operator, warn};
@@ -28,6 +29,8 @@ use crate::session::{explained, memory, operator, warn};
 /// continue. Types that the old version does not have are dropped.
 ///
 /// While another producer is running, the command changes nothing and exits with 5; use `pin` then. It takes the same versions as `pin`.
+///
+/// If a named consumer needs a field that the version does not populate, the rollback takes effect, but the exit status is 12.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast rollback ./data/airports previous --dry-run
@@ -83,6 +86,6 @@ impl Rollback {
         if receipt.before.latest == receipt.after.latest {
             notes::of_pace(&receipt.after).into_iter().for_each(message);
         }
-        Ok(exit::DONE)
+        Ok(check_consumers(&dataset, &receipt.after, DEFAULT_RING).await)
     }
 }

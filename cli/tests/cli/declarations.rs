@@ -214,12 +214,12 @@ const PRICED: &str = r#"{"id":1,"name":"Lamp","price":19.5}"#;
 fn a_lost_field_that_would_be_invented_is_refused_until_that_is_allowed() {
     let nested = "field parts List(Struct(Part)) optional\nstruct Part\n";
     for (kept, lost, record, problem) in [
-        ("", PRICE, PRICED, "Item.price would read as 0"),
+        ("", PRICE, PRICED, "Item.price would lose its values"),
         (
             "",
             "field blocked Bool required\n",
             r#"{"id":1,"blocked":false}"#,
-            "Item.blocked would read as false",
+            "Item.blocked would lose its values",
         ),
         ("", "field size.cm Int8 required\n", r#"{"id":1,"size":{"cm":3}}"#, "Item.size.cm"),
         (

@@ -1,5 +1,9 @@
 //! Who reads a field: `schema --readers`, and the readers in warnings, refusals and `status`.
 
+use hollowcast::consumer::Memory;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled::Need;
+use hollowcast::{Consumer, Dataset};
 use serde_json::{Value, json};
 
 use crate::support::waiting::{WithDeadline, until};
@@ -33,7 +37,7 @@ fn a_rollback_lists_the_fields_that_came_later() {
     assert_eq!(quota(&sandbox), json!({"name": "Item.quota", "filled": true, "readers": []}));
     let warnings = sandbox.run("rollback", &["1"]).succeeds().stderr;
     assert!(
-        warnings.contains("warning: version 3 no longer populates Item.quota (it reads as 0)"),
+        warnings.contains("warning: version 3 no longer populates Item.quota (it reads as null)"),
         "{warnings}"
     );
     assert_eq!(quota(&sandbox)["filled"], false);
@@ -41,7 +45,48 @@ fn a_rollback_lists_the_fields_that_came_later() {
 
     sandbox.run("rollback", &["2"]).succeeds();
     assert_eq!(quota(&sandbox)["filled"], true);
-    publish(&sandbox, "", r#"{"id":2}"#, &[]).fails(3, &["Item.quota would read as 0"]);
+    publish(&sandbox, "", r#"{"id":2}"#, &[]).fails(3, &["Item.quota would lose its values"]);
+}
+
+/// The records of the restored version have no bits for the field, which used to read as 0.
+#[test]
+fn a_number_that_nobody_wrote_is_null_in_every_command() {
+    let sandbox = published();
+    publish(&sandbox, QUOTA, r#"{"id":1,"quota":0}"#, &[]).succeeds();
+    publish(&sandbox, QUOTA, r#"{"id":1,"quota":7}"#, &[]).succeeds();
+    sandbox.run("rollback", &["1"]).succeeds();
+    let printed = |verb, rest: &[&str]| sandbox.run(verb, rest).succeeds().stdout;
+    assert_eq!(sandbox.run("get", &["1"]).json(), json!({"id": 1, "quota": null}));
+    assert_eq!(sandbox.run("get", &["1", "--version=3"]).json(), json!({"id": 1, "quota": 0}));
+    assert_eq!(printed("export", &["--format=csv"]).lines().last(), Some("1,"));
+    for (filter, count) in [("quota=null", 1), ("quota=0", 0), ("quota<1", 0)] {
+        assert_eq!(sandbox.run("find", &[filter, "--count"]).json(), count, "{filter}");
+    }
+    let changes = |text: String| -> Vec<String> {
+        let values = text.lines().filter_map(|line| Some(line.split_once("quota: ")?.1));
+        values.map(str::to_owned).collect()
+    };
+    assert_eq!(changes(printed("diff", &[])), ["7 → null"]);
+    assert_eq!(changes(printed("history", &["1"]))[..3], ["7 → null", "0 → 7", "500 → 0"]);
+
+    sandbox.run("set", &["1", "quota=9"]).succeeds();
+    assert_eq!(sandbox.run("get", &["1"]).json()["quota"], 9);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pin_and_rollback_take_effect_but_fail_if_a_named_consumer_needs_a_lost_field() {
+    let sandbox = published();
+    let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(Memory::Heap);
+    let builder = builder.name("shop").name_fields("Item", vec!["quota".to_owned()]);
+    let _shop = builder.needs("Item", "quota".to_owned(), Need::Values).start().await.unwrap();
+    tokio::task::block_in_place(|| {
+        until(|| (quota(&sandbox)["readers"] == json!(["shop"])).then_some(()).ok_or_else(String::new));
+        sandbox.run("pin", &["2"]).succeeds();
+        sandbox.run("pin", &["1"]).fails(12, &["shop will refuse version 1", "Item.quota", "optional"]);
+        sandbox.run("unpin", &[]).succeeds();
+        sandbox.run("rollback", &["1"]).fails(12, &["shop will refuse version 3", "Item.quota"]);
+        assert_eq!(sandbox.run("get", &["1"]).json()["quota"], Value::Null);
+    });
 }
 
 #[test]
@@ -74,8 +119,7 @@ fn consumers_that_name_no_field_are_listed_apart() {
     });
     let named = "these programs do not say what they read: audit";
     publish(&sandbox, "", r#"{"id":1}"#, &[]).fails(3, &[named]);
-    let warnings = sandbox.run("pin", &["1"]).succeeds().stderr;
-    assert!(warnings.contains(&format!("version 1 does not populate Item.quota; {named}")), "{warnings}");
+    sandbox.run("pin", &["1"]).succeeds();
 }
 
 #[cfg(feature = "services")]
@@ -95,19 +139,21 @@ fn the_reader_of_an_index_is_named_everywhere() {
 
     let named = "shop reads Item.quota";
     publish(&sandbox, "", r#"{"id":1}"#, &[]).fails(3, &[named]);
-    let warnings = sandbox.run("pin", &["1"]).succeeds().stderr;
-    assert!(warnings.contains(named), "{warnings}");
+    sandbox
+        .run("pin", &["1"])
+        .fails(12, &["shop will refuse version 1", "Item.quota", "hollowcast rollback"]);
+    assert_eq!(sandbox.run("status", &["--json"]).json()["target"], 1);
     sandbox.run("unpin", &[]).succeeds();
     let warnings = sandbox.run("rollback", &["1"]).succeeds().stderr;
     assert!(warnings.contains(named), "{warnings}");
     let notes = sandbox.run("status", &["--json"]).json()["notes"].to_string();
     assert!(notes.contains(named), "{notes}");
 
-    service.logs("version 3 does not populate Item.quota");
     service.answers(&format!("/api/{name}"), r#""unfilled_fields":["Item.quota"]"#);
     service.answers("/api", &format!(r#""unfilled_fields":{{"{name}":["Item.quota"]}}"#));
     service.measures(&format!(r#"hollowcast_dataset_unfilled_fields{{dataset="{name}"}} 1"#));
-    assert_eq!(service.log().matches("does not populate").count(), 1);
+    service.answers(&format!("/api/{name}/Item/1"), r#"{"id":1,"quota":null}"#);
+    service.answers(&format!("/api/{name}/Item?q=quota%3C1"), r#""matches":0"#);
 }
 
 #[test]

@@ -20,16 +20,14 @@ fn words(line: &str) -> Vec<&str> {
 }
 
 #[test]
-fn ordering_texts_by_a_number_gets_a_warning() {
+fn ordering_texts_by_a_number_is_an_error() {
     let sandbox = Sandbox::new();
     let table = "id,size,cost\n1,8,1.5\n2,XL,2.5\n3,12,10\n";
     sandbox
         .publish("1.csv", table, &["--type=Cap", "--key=id", "--column=cost=decimal", "--column=size=Text"])
         .succeeds();
-    for (filter, count) in [("size>10", 3), ("size <= 8.5", 2), ("size>=-1", 3), ("size<010", 0)] {
-        let found = sandbox.run("find", &[filter, "--count"]);
-        found.fails(0, &["warning: size", "has the type Text", "double quotes"]);
-        assert_eq!(found.json(), count, "{filter}");
+    for filter in ["size>10", "size <= 8.5", "size>=-1", "size<010"] {
+        sandbox.run("find", &[filter, "--count"]).fails(2, &["size has the type Text", "double quotes"]);
     }
     for filter in ["size>\"10\"", "size=8", "size!=8", "size^=1", "size>M", "size>inf", "id>1", "cost>2"] {
         assert_eq!(sandbox.run("find", &[filter]).succeeds().stderr, "", "{filter}");
@@ -38,19 +36,18 @@ fn ordering_texts_by_a_number_gets_a_warning() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn the_read_service_gives_the_same_warning() {
+fn the_read_service_gives_the_same_error() {
     let sandbox = Sandbox::new();
     sandbox.publish("1.csv", "id,size\n1,8\n2,XL\n", &["--type=Cap", "--key=id"]).succeeds();
     let mut command = sandbox.command("serve");
     command.arg("--config").arg(sandbox.file("serve.toml", "[http]\nlisten = '127.0.0.1:0'\n"));
     let service = crate::support::service::Service::spawn(&sandbox, "serve", &mut command);
-    let answer =
-        r#""records":[{"id":1,"size":"8"}],"next":null,"warnings":["size>10: size has the type Text"#;
-    service.answers("/api/airports/Cap?q=id%3C2+size%3E10", answer);
-    service.answers("/airports/Cap?q=size%3E10", "size has the type Text");
-    service.answers("/api/openapi.json", r#""warnings":{"type":"array","items":{"type":"string"}"#);
-    let quoted = service.get("/api/airports/Cap?q=size%3E%2210%22");
-    assert!(quoted.contains(r#""matches":2"#) && !quoted.contains("warnings"), "{quoted}");
+    service.answers("/api/airports/Cap/1", r#""size":"8""#);
+    for path in ["/api/airports/Cap?q=id%3C2+size%3E10", "/airports/Cap?q=size%3E10"] {
+        let answer = service.get(path);
+        assert!(answer.contains("400 Bad Request") && answer.contains("size has the type Text"), "{answer}");
+    }
+    service.answers("/api/airports/Cap?q=size%3E%2210%22", r#""matches":2"#);
 }
 
 #[test]

@@ -17,12 +17,11 @@ fn items() -> Sandbox {
 #[test]
 fn find_shows_the_right_spelling() {
     let sandbox = items();
-    let warns = |filter: &str, advice: &str| {
-        let found = sandbox.run("find", &[filter, "--count"]).succeeds();
-        assert!(found.stderr.starts_with("warning: ") && found.stderr.contains(advice), "{found:?}");
+    let refuses = |filter: &str, advice: &str| {
+        sandbox.run("find", &[filter, "--count"]).fails(2, &[advice]);
     };
     for between in [" ", " AND ", " and ", " && ", "&&", "&", ",", ", ", "; ", "\n", " AND ("] {
-        warns(&format!("title=Kettle{between}price>0"), ": title=Kettle 'price>0'.");
+        refuses(&format!("title=Kettle{between}price>0"), ": title=Kettle 'price>0'.");
     }
     for (filter, advice) in [
         ("title = 'Tea pot' And price >= 1 AND sku <> B", r#": 'title="Tea pot"' 'price>=1' 'sku!=B'."#),
@@ -48,7 +47,7 @@ fn find_shows_the_right_spelling() {
         ("title='Kettle'", r#"write title="Kettle"."#),
         ("title!=NULL", "write title!=null."),
     ] {
-        warns(filter, advice);
+        refuses(filter, advice);
     }
     sandbox.run("find", &["price>0 AND title=Kettle"]).fails(2, &["'price>0' title=Kettle"]);
     sandbox.run("find", &["price>0", "AND", "title=Kettle"]).fails(2, &["each condition separately"]);
@@ -56,9 +55,9 @@ fn find_shows_the_right_spelling() {
 }
 
 #[test]
-fn values_keep_their_meaning_and_ordinary_ones_get_no_warning() {
+fn ordinary_and_quoted_values_keep_their_meaning() {
     let sandbox = items();
-    assert_eq!(sandbox.run("find", &["title=x price>0", "--count"]).succeeds().json(), 1);
+    sandbox.run("find", &["title=x price>0"]).fails(2, &["put it in double quotes"]);
     for (filter, count) in [
         ("title=War AND Peace", 1),
         (r#"title="x price>0""#, 1),
@@ -105,7 +104,7 @@ fn only_a_new_stored_rule_on_several_fields_is_refused_and_all_others_warn_once(
 
 #[cfg(feature = "services")]
 #[test]
-fn a_search_warns_of_connectives() {
+fn a_search_refuses_connectives() {
     let sandbox = items();
     let service = crate::support::service::Service::spawn(
         &sandbox,
@@ -122,13 +121,10 @@ fn a_search_warns_of_connectives() {
         ("kettle+OR+pot", "no OR"),
         ("title='Tea+pot'", r#"write title=\"Tea pot\""#),
     ] {
-        assert!(search(line).contains(advice), "{}", search(line));
+        let answer = search(line);
+        assert!(answer.contains("400 Bad Request") && answer.contains(advice), "{answer}");
     }
     for line in ["title=Kettle+price=3", "price=9+war+and+peace", "War+%22AND%22+Peace"] {
-        assert!(
-            search(line).contains(r#""matches":1"#) && !search(line).contains("warnings"),
-            "{}",
-            search(line)
-        );
+        assert!(search(line).contains(r#""matches":1"#), "{}", search(line));
     }
 }

@@ -1,11 +1,9 @@
 //! Periods and bands: half-open ends, fields that must be equal, fractions, ranges over plain text, and `--no-overlap`.
 
-use std::sync::Arc;
-
 use hollowcast::consumer::Memory;
 use hollowcast::environment::{Random, SeededRandom};
 use hollowcast::state::{IndexValue, IntervalDefinition, Row};
-use hollowcast::{Consumer, Dataset, State};
+use hollowcast::{Consumer, Dataset};
 
 use crate::support::Sandbox;
 
@@ -59,9 +57,37 @@ fn ids(sandbox: &Sandbox, arguments: &str) -> Vec<u64> {
     found.lines().iter().map(|record| record["id"].as_u64().unwrap()).collect()
 }
 
-async fn indexed(sandbox: &Sandbox, index: IntervalDefinition) -> Arc<State> {
-    let dataset = Dataset::open(sandbox.dataset()).unwrap();
-    Consumer::builder(&dataset).memory(Memory::Heap).interval_index(index).start().await.unwrap().state()
+async fn indexed(sandbox: &Sandbox, index: IntervalDefinition) -> hollowcast::Result<Consumer> {
+    let dataset = Dataset::open(sandbox.dataset())?;
+    Consumer::builder(&dataset).memory(Memory::Heap).interval_index(index).start().await
+}
+
+#[tokio::test]
+async fn addresses_in_texts_fail_the_start_of_an_interval_index_but_no_later_version() {
+    let sandbox = Sandbox::new();
+    let index = || IntervalDefinition::between("ranges", "Price", "from", "to");
+    sandbox
+        .publish(
+            "1.csv",
+            "id,from,to
+1,aa,bb
+",
+            &PRICE,
+        )
+        .succeeds();
+    let running = indexed(&sandbox, index()).await.unwrap();
+    sandbox
+        .publish(
+            "1.csv",
+            "id,from,to
+1,10.0.0.1,10.0.0.9
+",
+            &[],
+        )
+        .succeeds();
+    assert_eq!(running.refresh().await.unwrap().to.0, 2);
+    let error = indexed(&sandbox, index()).await.err().unwrap().to_string();
+    assert!(error.contains("ranges") && error.contains("--column from=ip --column to=ip"), "{error}");
 }
 
 #[tokio::test]
@@ -126,13 +152,13 @@ fn find_takes_fractions_and_excludes_ends() {
 }
 
 #[test]
-fn texts_that_are_in_order_get_no_warning() {
+fn texts_that_are_in_order_can_be_compared() {
     let sandbox = Sandbox::new();
     let content = "id,name,day,at,slash\n1,Pot 1,2026-03-04,9:00,1/2/2026\n";
     sandbox.publish("1.csv", content, &[PRICE[0], PRICE[1], "--column=slash=Text"]).succeeds();
     assert_eq!(ids(&sandbox, r#"name>A day>2026-01-01 at>"1:00""#), [1]);
-    for (filter, warning) in [("day<2026-3-1", "day=date"), ("slash>2026-01-01", "if the day comes first")] {
-        assert!(sandbox.run("find", &[filter]).stderr.contains(warning), "{filter}");
+    for (filter, advice) in [("day<2026-3-1", "day=date"), ("slash>1/2/2026", "if the day comes first")] {
+        sandbox.run("find", &[filter]).fails(2, &[advice]);
     }
 }
 
@@ -167,12 +193,12 @@ fn a_stored_rule_warns_of_spark_and_checks_changes() {
 }
 
 #[test]
-fn find_warns_of_a_question_that_differs_from_the_stored_rule() {
+fn find_refuses_a_question_that_differs_from_the_stored_rule() {
     let sandbox = Sandbox::new();
     sandbox.publish("1.csv", "id,sku,from,to\n1,A,1,5\n2,B,2,6\n", &PRICE).succeeds();
     sandbox.run("rules", &["--no-overlap=sku,from,to:exclusive"]).succeeds();
-    sandbox.run("find", &["sku=A", "--containing=from,to=5"]).fails(0, &["write to:exclusive"]);
-    sandbox.run("find", &["--containing=from,to:exclusive=3"]).fails(0, &["add a filter on sku"]);
+    sandbox.run("find", &["sku=A", "--containing=from,to=5"]).fails(2, &["write to:exclusive"]);
+    sandbox.run("find", &["--containing=from,to:exclusive=3"]).fails(2, &["add a filter on sku"]);
     assert_eq!(ids(&sandbox, "sku=A --containing=from,to:exclusive=3"), [1]);
     assert_eq!(ids(&sandbox, "--all --containing=from,to:exclusive=3"), [2, 1]);
 }
@@ -184,7 +210,7 @@ fn a_stored_rule_can_exclude_the_start_of_capitalised_columns() {
     let said = sandbox.run("rules", &["--no-overlap=Over:exclusive,Upto"]).succeeds().stderr;
     assert!(said.contains("Spark cannot check") && !said.contains("violates"), "{said}");
     assert_eq!(ids(&sandbox, "--all --containing=Over:exclusive,Upto=2"), [1]);
-    sandbox.run("find", &["--containing=Over,Upto:exclusive=2"]).fails(0, &["write Over:exclusive"]);
+    sandbox.run("find", &["--containing=Over,Upto:exclusive=2"]).fails(2, &["write Over:exclusive"]);
     sandbox.run("set", &["1", "Upto=3"]).fails(3, &["stored rule no-overlap", "2 in all"]);
 }
 
@@ -219,19 +245,20 @@ mod busy {
                     .succeeds();
             }
             let index = IntervalDefinition::between("periods", "Price", "from", "to");
-            let mut said = vec![
-                indexed(&plain, index.clone()).await.interval_indexes()[0].warning().unwrap().to_owned(),
-            ];
-            assert_eq!(indexed(&typed, index).await.interval_indexes()[0].warning(), None);
-            for question in [format!("--containing=from,to={value}"), format!("to>={value}")] {
-                said.push(plain.run("find", &[&question]).stderr);
-                assert_eq!(ids(&typed, &question), [1], "{question}");
+            indexed(&typed, index.clone()).await.unwrap();
+            match indexed(&plain, index).await {
+                Ok(_) => assert!(from.starts_with("2026-03-07 "), "only these texts are in order: {from}"),
+                Err(error) => {
+                    let text = error.to_string().replace('\'', "");
+                    assert!(text.contains(&format!("--column to={advised}")), "{advised}: {text}");
+                }
             }
-            for text in said {
-                assert!(
-                    text.replace('\'', "").contains(&format!("--column to={advised}")),
-                    "{advised}: {text}"
-                );
+            // A filter is judged by its own value, and dates of ISO 8601 have the order of texts.
+            for question in [format!("--containing=from,to={value}"), format!("to>={value}")] {
+                assert_eq!(ids(&typed, &question), [1], "{question}");
+                if !value.starts_with("2025-") {
+                    plain.run("find", &[&question]).fails(2, &["the type Text", "double quotes"]);
+                }
             }
         }
     }

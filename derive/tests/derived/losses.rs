@@ -53,10 +53,13 @@ async fn a_loss_is_accepted_once_and_the_next_one_is_refused() -> Result<()> {
     let publish = || fixture.publish().producer(|producer| warnings.of(producer));
     publish().all(&items([HOME])).await?;
     publish().allow_missing().all(&items([Floor { floor: 2 }])).await?;
-    assert_eq!(warnings.take(), ["version 2 no longer populates Item.Value.zip (it reads as 0)"]);
+    assert_eq!(warnings.take(), ["version 2 no longer populates Item.Value.zip (it reads as null)"]);
     assert_delta(publish().all(&items([Floor { floor: 3 }])).await);
     assert_eq!((unfilled(&fixture).await?, warnings.take()), (vec!["Item.Value.zip".to_owned()], vec![]));
-    assert_refused(publish().all(&items([Nothing {}])).await, &["fields: Item.value.floor would read as 0;"]);
+    assert_refused(
+        publish().all(&items([Nothing {}])).await,
+        &["fields: Item.value.floor would lose its values;"],
+    );
     publish().all(&items([HOME])).await?;
     assert_eq!(unfilled(&fixture).await?, [""; 0]);
     Ok(())
@@ -97,10 +100,13 @@ async fn each_user_of_a_shared_struct_must_fill_it() -> Result<()> {
     let (fixture, floor) = (Fixture::new(), Floor { floor: 2 });
     fixture.publish().all(&items([Order { billing: HOME, shipping: vec![HOME] }])).await?;
     let split = items([Order { billing: HOME, shipping: vec![floor] }]);
-    assert_refused(fixture.publish().all(&split).await, &["Item.value.shipping.zip would read as 0"]);
+    assert_refused(fixture.publish().all(&split).await, &["Item.value.shipping.zip would lose its values"]);
     let flattened = || Flattened { zip: 7, rest: floor };
     let split = items([Order { billing: floor, shipping: vec![flattened()] }]);
-    assert_refused(fixture.publish().all(&split).await, &["fields: Item.value.billing.zip would read as 0;"]);
+    assert_refused(
+        fixture.publish().all(&split).await,
+        &["fields: Item.value.billing.zip would lose its values;"],
+    );
     assert_delta(fixture.publish().all(&items([Order { billing: HOME, shipping: vec![flattened()] }])).await);
     Ok(())
 }

@@ -62,30 +62,55 @@ fn unfilled(consumer: &Consumer) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_reader_is_warned_once_of_the_fields_of_its_struct_semantics_38() -> Result<()> {
-    let warnings = || crate::warnings_of("warned");
+async fn optional_fields_that_a_version_lacks_are_null_and_in_the_status_semantics_38() -> Result<()> {
+    let warnings = || crate::warnings_of("optional");
     warnings();
-    let fixture = flags("warned").await?;
+    let fixture = flags("optional").await?;
     let consumer = fixture.consumer().record::<Reader>().start().await?;
-    assert_eq!((unfilled(&consumer), warnings()), (vec![], vec![]));
+    assert!(unfilled(&consumer).is_empty());
 
     lose_all(&fixture).await?;
-    consumer.refresh().await?;
-    fixture.publish().allow_missing().all(&[Bare { id: 1 }, Bare { id: 2 }]).await?;
-    assert_eq!(consumer.refresh().await?.to, Version(4));
+    assert_eq!(consumer.refresh().await?.to, Version(3));
     assert_eq!(unfilled(&consumer), ["Flag.Size.cm", "Flag.regions", "Flag.size"]);
-    let logged = warnings();
-    assert_eq!(logged.len(), 1, "{logged:?}");
-    assert!(
-        logged[0].contains("version 3 does not populate Flag.Size.cm, Flag.regions, Flag.size,"),
-        "{logged:?}"
-    );
 
     consumer.pin(Version(2)).await?;
-    assert_eq!((unfilled(&consumer), warnings()), (vec![], vec![]));
+    assert!(unfilled(&consumer).is_empty());
     consumer.pin(Version(1)).await?;
     assert_eq!(unfilled(&consumer), ["Flag.regions", "Flag.size"]);
-    assert_eq!(warnings().len(), 1);
+    assert!(consumer.read().get::<Reader>(1)?.unwrap().size.is_none());
+    assert_eq!(warnings(), [""; 0]);
+    Ok(())
+}
+
+/// The field cannot be null in the schema, so it used to read as 0.
+#[tokio::test]
+async fn a_number_that_nobody_wrote_is_null_or_an_error_semantics_38() -> Result<()> {
+    #[derive(Debug, Record)]
+    #[hollowcast(name = "Flag")]
+    struct Needs {
+        unread: u32,
+    }
+    #[derive(Record)]
+    #[hollowcast(name = "Flag")]
+    struct Takes {
+        unread: Option<u32>,
+    }
+    let fixture = flags("flags").await?;
+    let needs = fixture.consumer().record::<Needs>().start().await?;
+    let takes = fixture.consumer().record::<Takes>().start().await?;
+    Box::pin(fixture.producer().start().await?.rollback(Version(1))).await?;
+    assert_refused(needs.refresh().await, &["Flag.unread"]);
+    assert_eq!(needs.read().get::<Needs>(1)?.unwrap().unread, 5);
+    takes.refresh().await?;
+    assert_eq!(takes.read().get::<Takes>(1)?.unwrap().unread, None);
+    assert_refused(takes.read().get::<Needs>(1), &["Flag.unread"]);
+
+    // The records stay the same, but now someone has written the 0.
+    fixture.publish().all(&[Flag { id: 1, regions: Vec::new(), size: None, unread: 0 }]).await?;
+    needs.refresh().await?;
+    takes.refresh().await?;
+    assert_eq!(needs.read().get::<Needs>(1)?.unwrap().unread, 0);
+    assert_eq!(takes.read().get::<Takes>(1)?.unwrap().unread, Some(0));
     Ok(())
 }
 

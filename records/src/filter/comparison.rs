@@ -262,7 +262,7 @@ impl Operand {
         (value_type, label): (&Type, Option<&Logical>),
         condition: &Condition,
     ) -> Result<Self, String> {
-        let Condition { field, operator, value } = condition;
+        let Condition { field, operator, value, .. } = condition;
         let is_equality = matches!(operator, Operator::Equal | Operator::NotEqual);
         let Some(text) = value else {
             return if is_equality { Ok(Self::Null) } else { Err("= or != before null".to_owned()) };

@@ -21,6 +21,9 @@ pub struct Condition {
     pub operator: Operator,
     /// The value as a cell of a CSV file has it; `None` for null.
     pub value: Option<String>,
+    /// Whether the value is in double quotes. A [`Query`](super::Query) then takes it as it is, even if it looks like a
+    /// number for a field of text, or like a second condition.
+    pub is_quoted: bool,
 }
 
 /// Compares a field with a value.
@@ -95,6 +98,12 @@ impl Condition {
         if find(&self.field).is_none_or(|path| is_key(path) && is_text()) { bare } else { &self.field }
     }
 
+    /// Returns the text of a condition whose value has no double quotes.
+    pub(super) fn without_quotes(&self) -> Option<String> {
+        let value = self.value.as_ref().filter(|_| !self.is_quoted)?;
+        Some(format!("{}{}{value}", quoted(&self.field), self.operator.symbol()))
+    }
+
     pub(super) fn ignores_case(&self, schema: &Schema, record: &RecordType) -> bool {
         self.compared(schema, record) != self.field
     }
@@ -122,13 +131,17 @@ impl FromStr for Condition {
             Some(name) if name.starts_with('"') => read(name.trim_end())? + "~",
             _ => read(field)?,
         };
-        Ok(Self { field, operator, value: (value != "null").then(|| read(value)).transpose()? })
+        let is_quoted = value.starts_with('"');
+        Ok(Self { field, operator, value: (value != "null").then(|| read(value)).transpose()?, is_quoted })
     }
 }
 
 impl fmt::Display for Condition {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let value = self.value.as_deref().map_or_else(|| "null".to_owned(), quoted);
+        let value = match self.value.as_deref() {
+            Some(text) if !self.is_quoted => quoted(text),
+            value => serde_json::Value::from(value).to_string(),
+        };
         write!(out, "{}{}{value}", quoted(&self.field), self.operator.symbol())
     }
 }
@@ -208,7 +221,7 @@ mod tests {
     use super::*;
 
     fn condition(field: &str, operator: Operator, value: Option<&str>) -> Condition {
-        Condition { field: field.to_owned(), operator, value: value.map(str::to_owned) }
+        Condition { field: field.to_owned(), operator, value: value.map(str::to_owned), is_quoted: false }
     }
 
     #[test]
@@ -221,7 +234,8 @@ mod tests {
             ("iata=null", "iata", Operator::Equal, None),
             (r#""a=b"<"null""#, "a=b", Operator::Less, Some("null")),
         ] {
-            assert_eq!(text.parse(), Ok(condition(field, operator, value)));
+            let is_quoted = text.ends_with('"');
+            assert_eq!(text.parse(), Ok(Condition { is_quoted, ..condition(field, operator, value) }));
         }
         for text in ["", "a", ">1", "a==b", "a<>b", "a=>1", "a=\"b"] {
             assert!(text.parse::<Condition>().is_err(), "{text}");
@@ -231,7 +245,10 @@ mod tests {
     #[test]
     fn a_line_has_conditions_and_words() {
         let (conditions, words) = conditions_and_words(r#" main  city="New York" "e=mc²" 5""#).unwrap();
-        assert_eq!(conditions, [condition("city", Operator::Equal, Some("New York"))]);
+        assert_eq!(
+            conditions,
+            [Condition { is_quoted: true, ..condition("city", Operator::Equal, Some("New York")) }]
+        );
         assert_eq!(words, ["main", "e=mc²", "5\""]);
     }
 
@@ -242,7 +259,8 @@ mod tests {
             operator in prop::sample::select(&Operator::ALL[..]),
             value in prop::option::of(r#"null|[aé "\\=>!^]{0,4}"#),
         ) {
-            let condition = Condition { field, operator, value };
+            let is_quoted = value.as_ref().is_some_and(|value| quoted(value) != *value);
+            let condition = Condition { field, operator, value, is_quoted };
             let read = conditions_and_words(&format!("{condition} {condition}"));
             prop_assert_eq!(read, Ok((vec![condition; 2], Vec::new())));
         }

@@ -2,9 +2,6 @@
 //!
 //! The question becomes tests and an order. An index only supplies candidates, so it cannot change the answer.
 
-use std::net::IpAddr;
-
-use hollowcast::internal::advice::quoted;
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::schema::address;
 use hollowcast::internal::state::{EXCLUSIVE, fold_case};
@@ -12,6 +9,7 @@ use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use hollowcast::state::Table;
 
+use super::ambiguity::{check_order, check_prefix, check_spelling};
 use super::comparison::Comparison;
 use super::path::Path;
 use super::route::{Route, Value};
@@ -48,6 +46,7 @@ impl Containing {
             Ok(asked @ Condition { operator: Operator::Equal, value: Some(_), .. }) => asked,
             _ => return Err(malformed(FORM)),
         };
+        check_spelling(schema, record, &asked)?;
         let path = Path::find(schema, record, asked.compared(schema, record));
         let Some(Ends { first, last, excludes_start, excludes_end }) =
             Ends::of(&asked.field).filter(|_| path.is_err())
@@ -59,28 +58,23 @@ impl Containing {
                 "FIRST,LAST=VALUE, and a filter such as sku=T-1 for each field that must be equal",
             ));
         }
-        let is_address = asked.value.as_ref().is_some_and(|value| value.parse::<IpAddr>().is_ok());
+        let paths = [Path::find(schema, record, first)?, Path::find(schema, record, last)?];
+        if paths.iter().any(Path::is_in_list) {
+            return Err(malformed("a first and a last value that are not in a list"));
+        }
+        if paths.iter().any(|path| path.text_label() == Some(Logical::Network)) {
+            return Err(malformed(FORM));
+        }
+        let has_time = asked.value.as_ref().is_some_and(|value| value.contains(':'));
+        if has_time && !excludes_end && paths[1].label() == Some(&Logical::Date) {
+            return Err(malformed(
+                "a day without a time, because a range that ends with a date ends when that day begins",
+            ));
+        }
+        check_order(record, &asked, &paths)?;
         let end = |field: &str, operator| {
-            let condition = Condition { field: field.to_owned(), operator, value: asked.value.clone() };
-            let path = Path::find(schema, record, &condition.field)?;
-            match (path.value_type(), path.text_label()) {
-                _ if path.is_in_list() => Err(malformed("a first and a last value that are not in a list")),
-                (_, Some(Logical::Network)) => Err(malformed(FORM)),
-                (Type::Text, None) if is_address && !text.trim_end().ends_with('"') => {
-                    Err(FilterError::Misfit {
-                        condition: asked.clone(),
-                        value_type: path.type_name(),
-                        expected: format!(
-                            "fields of the type ip, because strings are not in the order of addresses: run \
-                             `hollowcast publish DATASET FILE --column {}=ip --column {}=ip`, \
-                             or put the value in double quotes to compare strings",
-                            quoted(first),
-                            quoted(last)
-                        ),
-                    })
-                }
-                _ => Comparison::new(schema, record, &condition).map(Comparison::or_null),
-            }
+            let condition = Condition { field: field.to_owned(), operator, ..asked.clone() };
+            Comparison::new(schema, record, &condition).map(Comparison::or_null)
         };
         let beginning = if excludes_start { Operator::Less } else { Operator::AtMost };
         let reaching = if excludes_end { Operator::Greater } else { Operator::AtLeast };
@@ -109,8 +103,8 @@ impl<'t> Ends<'t> {
         Self { first, last, excludes_start, excludes_end }
     }
 
-    /// Returns a warning if this question includes a value that `known` excludes. `owner` names the rule or index.
-    pub(crate) fn warning(&self, known: Ends<'_>, owner: &str) -> Option<String> {
+    /// Explains the mistake if this question includes a value that the `known` ends of a stored rule exclude.
+    pub(crate) fn conflict(&self, known: Ends<'_>) -> Option<String> {
         let (side, field) = if known.excludes_start && !self.excludes_start {
             ("start", known.first)
         } else if known.excludes_end && !self.excludes_end {
@@ -119,7 +113,7 @@ impl<'t> Ends<'t> {
             return None;
         };
         Some(format!(
-            "this question includes the {side}, but {owner} excludes it; write {field}{EXCLUSIVE} in the question too"
+            "this question includes the {side}, but a stored rule excludes it; write {field}{EXCLUSIVE} in the question too"
         ))
     }
 }
@@ -137,6 +131,13 @@ impl Enclosure {
                 "a network or a string, or two fields as in FIRST,LAST=VALUE; prefixes of digits need a column of the type Text",
             ));
         }
+        if matches!(label, Some(Logical::Date | Logical::Timestamp { .. })) {
+            return Err(misfit(&format!(
+                "two fields as in FIRST,LAST=VALUE; or sort the matches of {}<={text} downwards",
+                path.name()
+            )));
+        }
+        check_prefix(asked, path)?;
         let address = || address::parse_ip(text).ok_or_else(|| misfit("an IPv4 or IPv6 address"));
         let ignores_case = ignores_case && path.has_plain_texts();
         Ok(Self {
@@ -194,6 +195,6 @@ pub fn address_fields(schema: &Schema, table: &Table) -> Option<String> {
     Some(format!("{},{}", first.name(), last.name()))
 }
 
-pub(super) fn text_of(value: Value<'_>) -> Option<&str> {
+fn text_of(value: Value<'_>) -> Option<&str> {
     if let Value::Bytes(bytes) = value { str::from_utf8(bytes).ok() } else { None }
 }

@@ -46,6 +46,12 @@ pub enum FilterError {
         /// The values or operators that fit.
         expected: String,
     },
+    /// A condition would probably hold for other records than its author expects.
+    #[error("{explanation}")]
+    Ambiguous {
+        /// How it would be read, and how to write it.
+        explanation: String,
+    },
     /// A field to sort by has no single value.
     #[error("cannot sort by {path}: expected a field with a single value, found a list or a struct")]
     Unsortable {
@@ -65,6 +71,7 @@ impl Classify for FilterError {
 
     fn advised(&self) -> Option<Message> {
         // The field exists, so the condition is no misplaced secret.
-        matches!(self, Self::Misfit { .. }).then(|| Message::new(self.to_string()).into_data())
+        matches!(self, Self::Misfit { .. } | Self::Ambiguous { .. })
+            .then(|| Message::new(self.to_string()).into_data())
     }
 }

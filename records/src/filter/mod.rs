@@ -22,6 +22,7 @@
 //!
 //! A condition holds if any value at its path matches, so an empty list matches none. Null differs from every value, and is neither less nor greater.
 
+pub(crate) mod ambiguity;
 mod candidates;
 mod comparison;
 mod condition;
@@ -35,7 +36,6 @@ mod selection;
 mod sort;
 pub(crate) mod spelling;
 pub(crate) mod values;
-pub(crate) mod warning;
 
 pub use condition::{Condition, Operator, conditions_and_words};
 pub(crate) use containing::Ends;

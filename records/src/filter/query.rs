@@ -20,7 +20,7 @@ use super::comparison::{Comparison, RowComparison};
 use super::containing::{Containing, Enclosure};
 use super::number::WordTest;
 use super::sort::{Sort, Sortable, first_word};
-use super::{Condition, FilterError};
+use super::{Condition, FilterError, ambiguity};
 
 /// The largest number of parts that a thread scans between two looks at the clock.
 const PARTS_PER_THREAD: usize = 32;
@@ -104,6 +104,7 @@ impl<'s> Query<'s> {
         };
         for condition in conditions {
             query.require(Comparison::new(schema, record, condition)?);
+            ambiguity::check(schema, record, condition)?;
         }
         Ok(query)
     }

@@ -1,5 +1,6 @@
 //! Reads the values at a path by offsets.
 
+use hollowcast::internal::prelude::*;
 use hollowcast::internal::state::scan::{ColumnField, ColumnValue, Member, Number, Scale};
 use hollowcast::internal::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, element_size};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Logical, Schema, Type};
@@ -23,6 +24,8 @@ pub(super) enum Route {
     /// The path ends at this struct or group.
     End,
     Number(Number),
+    /// A number in an unfilled field, which is null if it is the default.
+    Unfilled(Number),
     /// Continues if the member is the active one of its union.
     Member(Member, Box<Route>),
     Pointer {
@@ -53,6 +56,8 @@ impl Route {
     pub(super) fn new(path: &Path<'_>) -> Self {
         path.steps.iter().enumerate().rfold(Self::End, |rest, (step, (parent, field))| {
             let route = Self::through(path.schema, field, path.key_at(step), rest);
+            let route =
+                if path.schema.default_is_null(parent, field) { route.without_default() } else { route };
             match parent.discriminant_offset.zip(field.discriminant) {
                 Some((offset, discriminant)) => {
                     Self::Member(Member { offset, discriminant }, Box::new(route))
@@ -73,10 +78,20 @@ impl Route {
         }
     }
 
+    fn without_default(self) -> Self {
+        match self {
+            Self::Number(number) => Self::Unfilled(number),
+            Self::Pointer { index, target, .. } => {
+                Self::Pointer { index, default: DefaultValue::Zero, target }
+            }
+            other => other,
+        }
+    }
+
     /// Returns the pointer of the struct through which the path leads, if it leaves the struct.
     pub(super) fn pointer(&self) -> Option<u16> {
         match self {
-            Self::End | Self::Number(_) => None,
+            Self::End | Self::Number(_) | Self::Unfilled(_) => None,
             Self::Member(_, rest) => rest.pointer(),
             Self::Pointer { index, .. } => u16::try_from(*index).ok(),
         }
@@ -121,7 +136,8 @@ impl Route {
     ) -> Result<bool, WireError> {
         match self {
             Self::End => Ok(test(Value::Rank(0))),
-            Self::Number(number) => Ok(test(Value::Rank(number.rank(at)))),
+            Self::Unfilled(number) if number.is_default(at) => Ok(test(Value::Null)),
+            Self::Number(number) | Self::Unfilled(number) => Ok(test(Value::Rank(number.rank(at)))),
             Self::Member(member, rest) if member.is_active(at) => rest.any(at, test),
             Self::Member(..) => Ok(test(Value::Null)),
             Self::Pointer { index, default, target } => {

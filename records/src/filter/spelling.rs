@@ -92,13 +92,13 @@ impl Misspelling {
     }
 
     /// Says how the filter `text` is read, and how to write it.
-    pub(crate) fn warning(&self, text: &str) -> String {
+    pub(crate) fn explain(&self, text: &str) -> String {
         let (field, advice) = (self.condition.field.trim_end_matches('~'), &self.advice);
         let value = serde_json::Value::from(self.condition.value.clone());
-        let warning = format!(
+        let explanation = format!(
             "{text} compares {field} with the one text {value}; {advice}. If you mean that text, put it in double quotes"
         );
-        escaped(&warning).into_owned()
+        escaped(&explanation).into_owned()
     }
 }
 
@@ -136,8 +136,8 @@ pub(super) fn advice_after_misfit(
         .map(|found| format!("; {}", found.advice))
 }
 
-/// Returns a warning if a line of filters and words has a connective such as `AND`, or a value of several words in other quotes.
-pub(super) fn line_warning(line: &str) -> Option<String> {
+/// Explains the mistake if a line of filters and words has a connective such as `AND`, or a value of several words in other quotes.
+pub(super) fn problem_of_line(line: &str) -> Option<String> {
     let terms: Vec<_> = terms(line).collect();
     let value_at = |at: usize| Some(Operator::split(terms.get(at)?)?.2);
     // Among plain words, only capitals make a connective: "salt and pepper" has none.
@@ -275,14 +275,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_causes_a_panic_and_double_quotes_end_each_warning(
+        fn no_text_causes_a_panic_and_double_quotes_end_each_refusal(
             value in r#"([aéİ \u{a0}"'’=<>!~^,&|(]| AND | or | is null| like |null){0,12}"#,
         ) {
-            line_warning(&value);
+            problem_of_line(&value);
             Misspelling::find(&format!("a={value}"), None, Context::Filter);
             let quoted = format!("a={}", serde_json::Value::from(value));
             prop_assert!(Misspelling::find(&quoted, None, Context::Filter).is_none());
-            prop_assert_eq!(line_warning(&quoted), None);
+            prop_assert_eq!(problem_of_line(&quoted), None);
         }
     }
 }

@@ -15,9 +15,9 @@ pub mod proposal {
     pub use crate::publication::proposal::{Attempt, FlagAndValue, Proposal};
 }
 
+pub use crate::filter::ambiguity::check_search;
 pub use crate::filter::containing::address_fields;
 pub use crate::filter::spelling::is_connective;
-pub use crate::filter::warning::{containing_warning, warning, warnings};
 #[cfg(feature = "columnar")]
 pub use crate::ingest::encode::BatchEncoder;
 pub use crate::ingest::encode::{ObjectEncoder, encode_with_note, number_bits};

@@ -149,10 +149,8 @@ pub(super) async fn search(
     let limit = limit(search.limit.or(search.containing.as_ref().map(|_| 1)))?;
     let deadline = Instant::now() + SEARCH_TIME;
     let Search { q, containing, sort, select, after, .. } = search;
-    let query =
-        RecordQuery { q: q.clone(), containing: containing.clone(), sort, select, after, limit, deadline };
-    let mut page = view.records(&type_name, query).await?;
-    page.warnings = view.warnings(&type_name, &q, containing.as_deref());
+    let query = RecordQuery { q, containing, sort, select, after, limit, deadline };
+    let page = view.records(&type_name, query).await?;
     let text = serde_json::to_vec(&page).expect("a page has only valid JSON");
     let answer = json(Bytes::from_owner(PrintedPage { text, _memory: page.memory }));
     Ok(if page.is_repeatable { tagged(&view, answer) } else { numbered(&view, answer) })

@@ -23,7 +23,11 @@ pub(super) fn filters(record: &RawValue, key: &[String]) -> Vec<Condition> {
             Json::Null => (2, Operator::Equal, None),
             _ => continue,
         };
-        examples[kind].get_or_insert(Condition { field, operator, value });
+        // Without double quotes, such a text would be taken for the spelling of another language.
+        let is_doubtful =
+            |text: &str| text == "NULL" || !text.ends_with(char::is_alphanumeric) || text.contains('|');
+        let is_quoted = kind == 0 && value.as_deref().is_some_and(is_doubtful);
+        examples[kind].get_or_insert(Condition { field, operator, value, is_quoted });
     }
     examples.into_iter().flatten().collect()
 }

@@ -277,11 +277,6 @@ async fn records(mut visit: Visit) -> Result<Response, Failure> {
             Ok(found) => former::notice(&visit, &view, found).await,
             Err(_) => html! {},
         },
-        warnings: if found.is_ok() {
-            view.warnings(&names.type_name, &query.q, parameters.containing.as_deref())
-        } else {
-            Vec::new()
-        },
     };
     match found {
         Ok(found) => Ok(numbered(&view, search.page(&found))),

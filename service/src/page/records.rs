@@ -23,7 +23,6 @@ pub(super) struct Search<'a> {
     pub(super) takes_addresses: bool,
     /// Filters on the fields of this type.
     pub(super) examples: Vec<Condition>,
-    pub(super) warnings: Vec<String>,
     /// The columns that have another name in the parameter `sort`.
     pub(super) sort_names: Vec<(&'a str, &'a str)>,
     /// What the history knows about a record whose key is the text of the search.
@@ -97,7 +96,7 @@ impl Search<'_> {
             trail: vec![(self.type_name.to_owned(), self.subject.address(&[self.type_name]))],
             heading: html! { (self.type_name) },
             answer: html! { (answer) },
-            notice: html! { @for warning in &self.warnings { div.notice { p { (text::message(warning)) } } } },
+            notice: html! {},
             content,
             has_search: true,
             json,

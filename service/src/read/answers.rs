@@ -294,9 +294,6 @@ pub struct RecordPage {
     pub keys: Vec<String>,
     /// Pass this as `after` for the next page, to any instance. Only the last page has none; earlier ones can be short or empty.
     pub next: Option<String>,
-    /// Filters that may not mean what they seem to; absent if there is none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
     /// Whether the same request gets the same page again, because neither time nor memory was short.
     #[serde(skip)]
     pub(crate) is_repeatable: bool,

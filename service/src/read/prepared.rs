@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::http::HeaderValue;
 use hollowcast::State;
 use hollowcast::identifiers::ContentHash;
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Schema, StructIndex, TypeIndex};
 use hollowcast::state::Table;
 use hollowcast::tools::json::JsonPrinter;
@@ -47,7 +48,7 @@ impl Prepared {
         let content = state.content_hash();
         let revision = format!("{}-{:.16}", state.version().0, content.to_string());
         let schema = state.schema();
-        let known = other.map(|other| &other.plans).filter(|plans| plans.schema == *schema);
+        let known = other.map(|other| &other.plans).filter(|plans| plans.schema.reads_like(schema));
         let plans = known.map_or_else(|| Arc::new(Plans::new(schema)), Arc::clone);
         let sizes = other.map(|other| Arc::clone(&other.sizes)).unwrap_or_default();
         let number_header = HeaderValue::from(state.version().0);

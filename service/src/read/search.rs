@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hollowcast::internal::prelude::*;
 use hollowcast::state::{Row, Table};
-use hollowcast_records::filter::{Condition, Operator, Query, Selection, conditions_and_words};
+use hollowcast_records::filter::{Condition, FilterError, Operator, Query, Selection, conditions_and_words};
 use hollowcast_records::internal::address_fields;
 use hollowcast_records::{RecordKey, record_json};
 
@@ -81,7 +81,6 @@ impl<'v> Search<'v> {
             key: schema.key_names(plan.index),
             keys,
             records,
-            warnings: Vec::new(),
             is_repeatable: listing.matches.is_some() && !lacks_memory,
             memory: Arc::new(memory),
         })
@@ -105,6 +104,11 @@ impl<'v> Search<'v> {
             Some(_) => (Query::new(&self.version.state, self.plan.index, &[])?, self.named()),
             None => self.query()?,
         };
+        if let Some(text) = containing.filter(|question| question.contains("= ") && !question.contains(" ="))
+        {
+            let expected = "no space before the value; in a URL, + means a space, so write %2B for a plus";
+            return Err(FilterError::Malformed { text: text.to_owned(), expected }.into());
+        }
         let mut query = containing.into_iter().try_fold(query, Query::containing)?;
         let named = named.filter(|_| self.asked.sort.is_empty() && self.asked.containing.is_none());
         if let Some(named) = named {
@@ -117,7 +121,15 @@ impl<'v> Search<'v> {
     fn address(&self) -> Option<String> {
         let address: IpAddr = self.asked.q.trim().parse().ok().filter(|_| self.asked.containing.is_none())?;
         let field = address_fields(self.version.state.schema(), self.table)?;
-        Some(Condition { field, operator: Operator::Equal, value: Some(address.to_string()) }.to_string())
+        Some(
+            Condition {
+                field,
+                operator: Operator::Equal,
+                value: Some(address.to_string()),
+                is_quoted: false,
+            }
+            .to_string(),
+        )
     }
 
     /// Returns the record whose key is the text of the search.
@@ -131,6 +143,7 @@ impl<'v> Search<'v> {
         let (state, plan, text) = (&*self.version.state, self.plan, self.asked.q.trim());
         let named = self.named();
         let compile = || {
+            hollowcast_records::internal::check_search(state.schema(), plan.index, text)?;
             let (conditions, words) = conditions_and_words(text)?;
             let named = named.filter(|_| conditions.is_empty());
             Ok::<_, ReadError>((

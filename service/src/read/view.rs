@@ -190,18 +190,6 @@ impl View {
         self.version.state.table(type_name).and_then(fields).is_some()
     }
 
-    /// Returns a warning for each filter of a search that may not mean what it seems to.
-    pub(crate) fn warnings(&self, type_name: &str, q: &str, containing: Option<&str>) -> Vec<String> {
-        use hollowcast_records::internal::{containing_warning, warnings};
-        let state = &*self.version.state;
-        let Some(index) = state.schema().find_type(type_name) else { return Vec::new() };
-        let asked = containing.and_then(|question| containing_warning(state, index, question));
-        let plus = containing.filter(|question| question.contains("= ") && !question.contains(" ="));
-        let plus =
-            plus.map(|question| format!("{question}: in a URL, + means a space; write %2B for a plus"));
-        warnings(state, index, q).into_iter().chain(asked).chain(plus).collect()
-    }
-
     pub(super) fn state(&self) -> &hollowcast::State {
         &self.version.state
     }

@@ -4,10 +4,11 @@ use std::any::TypeId;
 
 use rayon::prelude::*;
 
-use super::{ConsumerBuilder, Objection};
+use super::{ConsumerBuilder, ConsumerBuilderInternals, Objection};
 use crate::record::Record;
 use crate::record::private::{Description, Mapped, Source};
 use crate::schema::Logical;
+use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::state::dynamic::DynamicRows;
 use crate::state::packed::PackedRow;
 use crate::state::{IndexDefinition, NameListener, State};
@@ -36,6 +37,9 @@ impl ConsumerBuilder {
         self.reads = self.reads.with_struct(T::OWNS_FIELDS);
         let id = TypeId::of::<T::Static>();
         self.field_watch.name_record(id, own);
+        for (path, need) in (own.fields)().needs(&mut Vec::new()) {
+            self = self.needs(own.name, path, need);
+        }
         self.guard(Guard { id, own, check_record: T::check_record })
     }
 
@@ -68,7 +72,7 @@ impl Guard {
                 .into());
             }
         }
-        let checked = old.filter(|old| old.schema() == new.schema()).and_then(|old| old.held(name));
+        let checked = old.filter(|old| old.schema().reads_like(new.schema())).and_then(|old| old.held(name));
         if checked.is_some_and(|checked| checked.fingerprint() == table.fingerprint()) {
             return Ok(());
         }

@@ -8,10 +8,12 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use futures::FutureExt;
 use futures::future;
 use tokio::sync::{Mutex, Notify};
+use tokio_util::sync::CancellationToken;
 
+use super::first_state::{FirstLimit, first_state};
 use super::settings::Resolved;
-use super::{ConsumerBuilder, FIRST_REFRESH, Wait};
-use crate::announce::{AnnouncementWatcher, watch};
+use super::{ConsumerBuilder, SHORTEST_REFRESH, Wait};
+use crate::announce::watch;
 use crate::cache::SegmentStore;
 use crate::consumer::compaction::Compactor;
 use crate::consumer::follower::{Follower, FollowerOptions};
@@ -22,21 +24,21 @@ use crate::consumer::restart::{LONGEST_RESTART, RestartLimits};
 use crate::consumer::scheduler::Scheduler;
 use crate::consumer::{Consumer, ConsumerError, Meter, RefreshListener, Shared, StateChange};
 use crate::environment::{Backoff, Environment};
-use crate::error::{ErrorKind, Result};
+use crate::error::Result;
 use crate::fleet::{Membership, Reporter, Starting};
-use crate::keys::TrustError;
 use crate::listeners::Listeners;
-use crate::loader::{Purger, RowPolicy, VersionLoader};
-use crate::log::{LogError, check_ring_name};
+use crate::loader::{Chain, Purger, RowPolicy, VersionLoader};
+use crate::log::{LogEntry, check_ring_name};
 use crate::part::Part;
 use crate::state::Indexer;
 use crate::store::dataset::DatasetInternals;
+use crate::unfilled::Need;
 use crate::{tasks, workers};
 
 /// The pause after the first failed refresh. Most failures are short.
-const FIRST_RETRY: Duration = Duration::from_millis(500);
+pub(super) const FIRST_RETRY: Duration = Duration::from_millis(500);
 /// The longest pause between failed refreshes. The fleet must not overload a store that recovers.
-const LONGEST_RETRY: Duration = Duration::from_secs(30);
+pub(super) const LONGEST_RETRY: Duration = Duration::from_secs(30);
 
 impl ConsumerBuilder {
     /// Starts the consumer, and returns as soon as there is a state to read: the target version, or the state that the host served last if the store does not
@@ -48,6 +50,7 @@ impl ConsumerBuilder {
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
     /// `Internal` if the worker threads cannot be started.
     pub async fn start(mut self) -> Result<Consumer> {
+        let begun = self.dataset.environment().clock.monotonic();
         let Resolved { storage, is_packed, fleet, purger } = self.resolve()?;
         check_ring_name(&self.identity.ring)?;
         if let Some((index, count, types)) = self.part.take() {
@@ -63,7 +66,7 @@ impl ConsumerBuilder {
         self.name_host(segments.state_directory());
         let rows = RowPolicy::of_consumer(is_packed, self.reads, &segments);
         let Some(fleet) = fleet else {
-            return Box::pin(self.follow(segments, rows, purger, None)).await;
+            return Box::pin(self.follow(segments, rows, purger, None, begun)).await;
         };
         let membership = Membership::open(
             &self.dataset,
@@ -75,8 +78,8 @@ impl ConsumerBuilder {
         let reporter = Arc::new(reporter);
         let starting = Starting::begin(&reporter);
         // The program may die again as soon as it has a state.
-        reporter.deliver_trouble(self.restart_limits().log).await;
-        let started = Box::pin(self.follow(segments, rows, purger, Some(membership))).await;
+        reporter.deliver_trouble(self.first_refresh.unwrap_or(SHORTEST_REFRESH)).await;
+        let started = Box::pin(self.follow(segments, rows, purger, Some(membership), begun)).await;
         if started.is_err() {
             reporter.leave().await;
         }
@@ -84,18 +87,17 @@ impl ConsumerBuilder {
         Ok(Consumer { reporter: Some(reporter), ..started? })
     }
 
+    /// Returns the limits of a restart, which count from the beginning of the start.
     fn restart_limits(&self) -> RestartLimits {
-        let download = match self.wait {
+        // A reader that has outlived its agent is running already.
+        let is_running = self.remote.as_ref().is_some_and(|remote| remote.has_outlived());
+        let longest = match self.wait {
+            _ if is_running => Duration::ZERO,
             Wait::AtMost(longest) if !self.waits_for_download => longest.min(LONGEST_RESTART),
             Wait::Never if !self.waits_for_download => Duration::ZERO,
             _ => LONGEST_RESTART,
         };
-        // A reader that has outlived its agent is running already.
-        let is_running = self.remote.as_ref().is_some_and(|remote| remote.has_outlived());
-        RestartLimits {
-            log: self.first_refresh.unwrap_or(FIRST_REFRESH),
-            download: (self.first_refresh.is_none() && !is_running).then_some(download),
-        }
+        RestartLimits { longest, compacts: self.first_refresh.is_none() && !is_running }
     }
 
     /// Loads a first state, and starts the tasks that keep it current.
@@ -105,6 +107,7 @@ impl ConsumerBuilder {
         rows: RowPolicy,
         purger: Purger,
         membership: Option<Arc<Membership>>,
+        begun: Duration,
     ) -> Result<Consumer> {
         let (environment, limits) = (self.dataset.environment().clone(), self.restart_limits());
         let dataset = self.dataset.reading_ahead_alone();
@@ -113,6 +116,7 @@ impl ConsumerBuilder {
         let listeners = Arc::new(Listeners::new(self.listeners));
         let logged_as = Some(dataset.name()).filter(|_| self.remote.is_none());
         self.field_watch.connect(logged_as, membership.as_ref());
+        self.field_watch.require(Need::Presence, |names| names.indexed.merge(self.indexes.paths()));
         self.field_watch.name(|names| names.indexed = self.indexes.paths());
         let indexer = Indexer::new(self.indexes, segments.clone())?;
         let packer = Arc::new(Packer::new(&segments, rows, dataset.name()));
@@ -155,13 +159,23 @@ impl ConsumerBuilder {
         let (mut watcher, bus_status) = watch(&dataset, self.bus, self.poll, self.spread);
         let is_served = follower.has_state();
         if !is_served {
-            first_state(&mut follower, &mut *watcher, self.wait, &environment).await?;
+            let limit = FirstLimit::new(self.wait, begun, self.waits_for_download);
+            workers::awaited(first_state(&mut follower, &mut *watcher, limit, &environment)).await?;
         }
         follower.settle_rows();
         let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));
         shared.tell_changed(&StateChange::first(shared.state.load_full()));
-        let first =
-            if is_served { shared.restart(limits).boxed().await } else { future::ready(true).boxed() };
+        let first = if is_served {
+            let left = (begun + limits.longest).saturating_sub(environment.clock.monotonic());
+            let longest = self.first_refresh.unwrap_or(left.max(SHORTEST_REFRESH));
+            let rest = shared.restart(RestartLimits { longest, ..limits }).boxed().await;
+            if limits.compacts {
+                shared.refuse_deleted_pin().boxed().await?;
+            }
+            rest
+        } else {
+            future::ready(true).boxed()
+        };
         let following = (Arc::clone(&shared), Some(first), watcher);
         let tasks = [
             tasks::spawn("follower", following, |(shared, first, watcher)| {
@@ -171,6 +185,7 @@ impl ConsumerBuilder {
             tasks::spawn("reaper", Arc::clone(&shared.reaper), |reaper| Arc::clone(reaper).run().boxed()),
         ];
         Ok(Consumer {
+            _closes_when_dropped: Arc::new(shared.closing.clone().drop_guard()),
             shared,
             tasks: Arc::new(tasks),
             requested: Arc::default(),
@@ -210,51 +225,19 @@ impl Shared {
             waiters: Arc::default(),
             refreshed: Notify::new(),
             listeners,
+            closing: CancellationToken::new(),
+            running_check: Arc::default(),
         }
     }
-}
 
-/// Refreshes until there is a state.
-async fn first_state(
-    follower: &mut Follower,
-    watcher: &mut dyn AnnouncementWatcher,
-    wait: Wait,
-    environment: &Environment,
-) -> Result<()> {
-    let now = environment.clock.monotonic();
-    let deadline = match wait {
-        Wait::Forever => None,
-        Wait::AtMost(duration) => now.checked_add(duration),
-        Wait::Never => Some(now),
-    };
-    let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
-    loop {
-        let refreshed = follower.refresh(false).await;
-        follower.conclude(&refreshed).await;
-        let Err(error) = refreshed else { return Ok(()) };
-        let is_no_version = match error.downcast_ref() {
-            // A cache may not have the pinned version yet.
-            Some(LogError::NoVersion { version, latest, .. }) => !follower.is_web() || version < latest,
-            _ => matches!(error.downcast_ref(), Some(TrustError::BeforeSigning { .. })),
+    /// Fails if the consumer has started with a recorded state of its pinned version, which the log no longer has.
+    async fn refuse_deleted_pin(&self) -> Result<()> {
+        let (Some(version), Some(entry)) = (self.pinned.load_full(), self.entry.load_full()) else {
+            return Ok(());
         };
-        let is_transient = match error.kind() {
-            ErrorKind::NotFound | ErrorKind::Unavailable => !is_no_version,
-            // A proxy may have cut a file, or answered with an error under the status 200.
-            ErrorKind::Corrupt => follower.is_web(),
-            _ => false,
-        };
-        let left = deadline.map(|deadline| deadline.saturating_sub(environment.clock.monotonic()));
-        if !is_transient || left.is_some_and(|left| left.is_zero()) {
-            return Err(error);
+        if *version < entry.floor && entry.dataset == self.state.load().dataset() {
+            Chain::at(self.compactor.loader.dataset(), LogEntry::clone(&entry)).find(Some(*version)).await?;
         }
-        let pause = environment.jitter(backoff.next_pause()).min(left.unwrap_or(Duration::MAX));
-        let announcement = tokio::select! {
-            biased;
-            announcement = watcher.next() => announcement,
-            () = environment.clock.sleep(pause) => None,
-        };
-        if let Some(announcement) = announcement {
-            follower.expect(&announcement);
-        }
+        Ok(())
     }
 }

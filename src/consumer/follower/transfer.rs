@@ -131,14 +131,14 @@ impl Follower {
         if entry.rollout.as_ref().is_some_and(|rollout| rollout.before == *target)
             && let Some(recorded) = self.loader.recorded(entry.dataset, target).await
         {
-            return Ok((recorded, Transfer::kept()));
+            return Ok((recorded.for_reading(), Transfer::kept()));
         }
         if self.own().is_none() && self.loader.filter().part().is_some() {
             Box::pin(self.check_partial_types(entry, target)).await?;
         }
         let moved = self.loader.move_to(self.own().filter(|_| is_intact), entry, target).await?;
         let transfer = Transfer::of(&moved);
-        Ok((moved.loaded, transfer))
+        Ok((moved.loaded.for_reading(), transfer))
     }
 
     /// Adds the indexes to a state that follows the current one, whose runs are used if it `is_intact`.
@@ -148,7 +148,17 @@ impl Follower {
         }
         let (indexer, current) =
             (self.indexer.clone(), self.loaded.clone().filter(|_| is_intact).map(|loaded| loaded.state));
-        workers::run(move || indexer.index(&state, current.as_slice())).await
+        // A reader that has outlived its agent is running already.
+        let is_start =
+            self.loaded.is_none() && !self.remote.as_ref().is_some_and(|remote| remote.has_outlived());
+        workers::run(move || {
+            let state = indexer.index(&state, current.as_slice())?;
+            if is_start {
+                state.check_interval_ends()?;
+            }
+            Ok(state)
+        })
+        .await
     }
 
     /// Gives a state that follows the current one its packed rows.

@@ -2,6 +2,7 @@
 //!
 //! The key of a record tells which consumers may start from it: all of a ring, or only those at one place while the log tells shares of the fleet
 //! apart. A named consumer also has a *fallback*: the state that it served before its last move forward.
+//! A consumer that starts with a pin has a record of its own, from which only such a consumer may start.
 
 use super::Follower;
 use crate::cache::{Purpose, Records, ServedState};
@@ -15,6 +16,15 @@ use crate::workers;
 impl Follower {
     /// Loads the state that the host served last, or the fallback if this program refuses that state or died of it.
     pub(in crate::consumer) async fn warm_start(&mut self) -> Result<()> {
+        if self.pinned.is_some()
+            && let Some((record, loaded)) = self.reopen(vec![self.pinned_key()]).await?
+            && self.pinned == Some(record.manifest.version)
+            && self.resume(&record, loaded).await?
+        {
+            self.reserve().await;
+            self.tell_fleet(None);
+            return Ok(());
+        }
         let keys = vec![self.identity.ring.clone(), self.place_key()];
         let Some((record, last)) = self.reopen(keys).await? else { return Ok(()) };
         self.record_key = record.ring.clone();
@@ -24,6 +34,7 @@ impl Follower {
         {
             self.resume(&older, fallback).await?;
         }
+        self.record_first_pin().await;
         self.reserve().await;
         self.tell_fleet(None);
         Ok(())
@@ -80,7 +91,14 @@ impl Follower {
         if let Some(loaded) = self.own() {
             self.record_generation(loaded.state.dataset()).await;
             self.record_as(loaded, &self.record_key).await;
+            self.record_first_pin().await;
             self.reserve().await;
+        }
+    }
+
+    async fn record_first_pin(&self) {
+        if let Some(loaded) = self.own().filter(|own| self.first_pin == Some(own.state.version())) {
+            self.write_record(loaded, &self.pinned_key()).await;
         }
     }
 
@@ -121,12 +139,16 @@ impl Follower {
         }
     }
 
-    /// A consumer's own pin ends with its process, so a state that it led to is not recorded. A failure only costs the next start its shortcut.
+    /// A consumer's own pin ends with its process, so a state that it led to is not recorded for those that follow the log.
     pub(super) async fn record_as(&self, loaded: &Loaded, key: &str) {
-        let follows_log = self.pinned.is_none() && !self.position.is_pinned();
-        if follows_log
-            && let Err(error) =
-                self.loader.record(loaded, key, self.position.followed(), self.confirmed_at).await
+        if self.pinned.is_none() && !self.position.is_pinned() {
+            self.write_record(loaded, key).await;
+        }
+    }
+
+    /// A failure only costs the next start its shortcut.
+    async fn write_record(&self, loaded: &Loaded, key: &str) {
+        if let Err(error) = self.loader.record(loaded, key, self.position.followed(), self.confirmed_at).await
         {
             tracing::warn!(%error, "the current state cannot be recorded in the state directory; the next start will fetch it");
         }
@@ -147,15 +169,21 @@ impl Follower {
         ServedState::fallback_key(&self.identity.ring, &self.identity.name)
     }
 
-    /// Returns the work that marks the journal and the fallback as used. It blocks on the file system.
+    /// The record has the form of a fallback, so that it expires when the name is no longer used.
+    fn pinned_key(&self) -> String {
+        ServedState::fallback_key("\u{1}pinned", &self.identity.name)
+    }
+
+    /// Returns the work that marks the journal and the records of the name as used. It blocks on the file system.
     pub(in crate::consumer) fn renewal_of_name(&self) -> impl FnOnce() + Send + use<> {
-        let (loader, membership, key) = (self.loader.clone(), self.membership.clone(), self.fallback_key());
+        let (loader, membership) = (self.loader.clone(), self.membership.clone());
+        let keys = [Some(self.fallback_key()), self.first_pin.map(|_| self.pinned_key())];
         let dataset = self.loaded.as_ref().map(|loaded| loaded.state.dataset());
         move || {
             membership.iter().for_each(|membership| membership.renew_journal());
             if let Some((directory, dataset)) = loader.segments().state_directory().zip(dataset) {
-                Records { directory, url: &loader.dataset().identity(), dataset }
-                    .renew(&key, loader.filter());
+                let records = Records { directory, url: &loader.dataset().identity(), dataset };
+                keys.iter().flatten().for_each(|key| records.renew(key, loader.filter()));
             }
         }
     }
@@ -178,7 +206,7 @@ fn last_served(loader: &VersionLoader, keys: &[String]) -> Result<Option<(Served
         let loaded = usable(loader.reopen(record, true))?;
         // Only the store can tell a misspelt type from one that a later version adds. An earlier start with these types has asked it.
         let are_known = types.unknown_to(loaded.state.schema()).is_empty() || at_url.has(&record.ring, types);
-        are_known.then(|| (record.clone(), loaded))
+        are_known.then(|| (record.clone(), loaded.for_reading()))
     }))
 }
 

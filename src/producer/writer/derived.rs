@@ -46,7 +46,7 @@ impl DerivedSchema for Producer {
         let guard = if allow_missing { Guard::Nothing } else { Guard::DefaultsAndRenames };
         let losses = refused_losses(self.state(), &self.unfilled_fields(), next, guard);
         if !losses.is_empty() {
-            let lost = losses.iter().map(|loss| (&loss.name[..], loss.default.unwrap_or("null")));
+            let lost = losses.iter().map(|loss| &loss.name[..]);
             return Err(coverage.refusal(lost).losing(Loss::fields(&losses)));
         }
         self.set_lacking_fields(lacking);

@@ -1,4 +1,4 @@
-//! Recognises times, numbers and addresses in fields of plain text, for warnings.
+//! Recognises times, numbers and addresses in fields of plain text, for errors and notes.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -82,7 +82,7 @@ impl ApparentType {
 
     /// Explains why a range over these columns is unreliable, and names the options that correct it.
     #[must_use]
-    pub fn range_warning(&self, columns: &[String]) -> String {
+    pub fn range_problem(&self, columns: &[String]) -> String {
         let (verb, pronoun) = if columns.len() == 1 { ("has", "it is") } else { ("have", "they are") };
         let options: Vec<_> = columns.iter().map(|column| option(column, &self.name)).collect();
         let other = self.day_first.as_ref().map(|name| format!(" (or {name} if the day comes first)"));
@@ -100,7 +100,7 @@ impl ApparentType {
 
     /// Explains that addresses in a column are taken for prefixes of texts. Returns `None` for other values.
     #[must_use]
-    pub fn prefix_warning(&self, column: &str) -> Option<String> {
+    pub fn prefix_problem(&self, column: &str) -> Option<String> {
         matches!(self.name(), "ip" | "network").then(|| {
             format!(
                 "{column} has the type Text, so its values are prefixes of strings, not networks; \

@@ -3,6 +3,7 @@
 use super::field::Step;
 use super::key::{encode, verbatim};
 use super::{IndexField, IndexValue};
+use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{DefaultValue, FieldKind, FieldPath, Schema, StructIndex, Type};
 use crate::wire::{StructReader, WireError, data_bits};
 
@@ -35,6 +36,7 @@ impl DirectField {
             conditions.extend(parent.discriminant_offset.zip(parent.fields[at].discriminant));
             match &parent.fields[at].kind {
                 FieldKind::Group(group) => structure = *group,
+                FieldKind::Slot { .. } if schema.default_is_null(parent, &parent.fields[at]) => return None,
                 FieldKind::Slot { offset, value_type, default } => {
                     let slot = Slot::new(*offset, value_type, default)?;
                     return Some(Self { path: FieldPath(path), conditions, slot });

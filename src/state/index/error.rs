@@ -46,6 +46,8 @@ pub(super) enum Problem {
         "no interval can be made of {fields}; name a first and a last value that are both numbers, times, addresses or strings, or one network or prefix, which is written FIELD:network or FIELD:prefix after other fields"
     )]
     NoInterval { fields: String },
+    #[error("{0}")]
+    TextEnds(String),
     #[error("a single field has no end to exclude; name a first and a last field")]
     NoEnd,
     #[error("expected the kind hash, unique, sorted or interval, found {0}")]

@@ -6,6 +6,7 @@ use super::IndexValue;
 use super::error::Problem;
 use super::fold::{UNICODE_VERSION, fold};
 use super::key::encode;
+use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type, address};
 use crate::wire::KeyBytes;
 
@@ -80,6 +81,9 @@ impl IndexField {
         let field = &parent.fields[at];
         self.steps.push(Step::Field(at));
         self.layout += &format!(" {:?}", field.discriminant.zip(parent.discriminant_offset));
+        if schema.default_is_null(parent, field) {
+            self.layout += " unfilled";
+        }
         self.value_type = match &field.kind {
             FieldKind::Group(group) => Type::Struct(*group),
             FieldKind::Slot { offset, value_type, default } => {

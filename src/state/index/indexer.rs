@@ -16,7 +16,6 @@ use super::run::Run;
 use super::source::{RunSource, SHARED_ROWS, is_shared};
 use super::span::Span;
 use super::span_keys::SpanKeys;
-use super::warnings::Warnings;
 use super::{Declarations, Index, IndexDefinition, IndexError, IndexKind, IntervalDefinition, IntervalIndex};
 use crate::cache::{CacheError, SegmentStore};
 use crate::format::sections::index::KeyOrder;
@@ -170,9 +169,7 @@ impl Indexer {
         for (found, span) in found.collect::<Result<Vec<_>, Problem>>()?.into_iter().zip(&spans) {
             runs.push(found.map_or_else(|| self.source.build(keys_of(span), budget), Ok)?);
         }
-        let warnings = Warnings::new(&definition.name, &plan, &table, earlier);
-        let index =
-            Index { definition: definition.clone(), plan, table, runs, warnings, counts: Counts::default() };
+        let index = Index { definition: definition.clone(), plan, table, runs, counts: Counts::default() };
         if definition.kind == IndexKind::Unique {
             index.check_unique(earlier, &self.source.segments)?;
         }

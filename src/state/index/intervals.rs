@@ -76,12 +76,6 @@ impl IntervalIndex {
         self.sorted.memory_bytes() + links.sum::<u64>()
     }
 
-    /// Returns a warning if the fields are plain texts that seem to hold times, numbers or addresses. The first search logs it too.
-    #[must_use]
-    pub fn warning(&self) -> Option<&str> {
-        self.sorted.range_warning(self.axis().equal.len() + 1)
-    }
-
     /// Returns the innermost record that contains `value`. Fails if the value does not fit the fields.
     #[inline]
     pub fn get<'v>(&self, value: impl Into<Point<'v>>) -> Result<Option<Row<'_>>, IndexError> {
@@ -156,7 +150,6 @@ impl IntervalIndex {
 
     #[inline(always)]
     fn aim(&self, equal: &[IndexValue<'_>], point: Point<'_>, probe: &mut Probe) -> Result<(), IndexError> {
-        self.sorted.warnings.log(equal.len() + 1);
         let aimed = self.axis().aim(&self.sorted.plan.schema, equal, point, probe);
         aimed.map_err(|problem| problem.of(self.definition.name()))
     }

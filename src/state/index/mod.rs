@@ -35,6 +35,7 @@ mod span;
 mod span_keys;
 #[cfg(test)]
 mod tests;
+mod text_ends;
 mod typed;
 mod typed_intervals;
 mod typed_key;
@@ -43,7 +44,6 @@ mod value;
 mod view;
 #[cfg(feature = "derive")]
 mod wanted;
-mod warnings;
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -73,7 +73,6 @@ use key::Pattern;
 use plan::Plan;
 use run::Run;
 use value::Values;
-use warnings::Warnings;
 
 /// Finds the records of one state by the values of their fields, without generated code.
 ///
@@ -104,7 +103,6 @@ pub struct Index {
     table: Arc<Table>,
     runs: Vec<Run>,
     counts: Counts,
-    warnings: Warnings,
 }
 
 impl State {
@@ -176,11 +174,6 @@ impl Index {
         to: Bound<&[IndexValue<'_>]>,
     ) -> Result<impl DoubleEndedIterator<Item = Row<'s>> + use<'s>, IndexError> {
         self.expect_sorted()?;
-        let count = |bound: Bound<&[IndexValue<'_>]>| match bound {
-            Bound::Included(values) | Bound::Excluded(values) => values.len(),
-            Bound::Unbounded => 0,
-        };
-        self.warnings.log(count(from).max(count(to)));
         Ok(self.between(self.bound(from)?, self.bound(to)?))
     }
 
@@ -233,18 +226,10 @@ pub trait IndexInternals {
     /// Returns the number of runs that a search may visit.
     #[must_use]
     fn run_count(&self) -> usize;
-
-    /// Returns a warning if a range whose bound has so many values compares times, numbers or addresses as plain texts.
-    #[must_use]
-    fn range_warning(&self, values: usize) -> Option<&str>;
 }
 
 impl IndexInternals for Index {
     fn run_count(&self) -> usize {
         self.runs.len()
-    }
-
-    fn range_warning(&self, values: usize) -> Option<&str> {
-        self.warnings.text(values)
     }
 }

@@ -11,7 +11,7 @@ use super::plan::{Keys, Plan};
 use super::{IndexError, IndexField, IntervalDefinition};
 use crate::schema::{Schema, StructIndex};
 use crate::state::typed::table_index;
-use crate::state::{Row, State, Table};
+use crate::state::{Row, State};
 
 /// The records of a type whose intervals overlap, or cannot be judged.
 #[derive(Debug, Default)]
@@ -51,9 +51,8 @@ impl<'s> Overlaps<'s> {
             Keys::Intervals(definition),
             definition.ignores_case(),
         )?;
-        let first = definition.equal_fields().len();
-        let warning =
-            plan.warning(table, first).filter(|_| !is_in_order(&plan, table, &plan.fields[first..]));
+        let problem = plan.problem_of_text_ends(table).filter(|_| !plan.has_ends_in_order(table));
+        let warning = problem.map(|(_, problem)| problem);
         if warning.is_some() {
             return Ok(Self { warning, ..Self::default() });
         }
@@ -94,20 +93,4 @@ impl<'s> Overlaps<'s> {
         }
         found
     }
-}
-
-/// Tells whether texts have the order of their values: all are ISO dates, times or whole numbers, with their digits in the same places.
-fn is_in_order(plan: &Plan, table: &Table, fields: &[IndexField]) -> bool {
-    let texts =
-        table.rows().flat_map(|row| fields.iter().filter_map(move |field| plan.first_text(row, field)));
-    let mut forms = texts.map(|text| text.replace(|letter: char| letter.is_ascii_digit(), "0"));
-    let first = forms.next().unwrap_or_default();
-    let has_offset = first.split_once(':').is_some_and(|(_, time)| time.contains(['+', '-']));
-    let apparent = plan.apparent_type(table, fields);
-    apparent.is_some_and(|apparent| {
-        matches!(apparent.name(), "date" | "time" | "timestamp" | "duration(s)" | "Int64" | "decimal")
-    }) && first.starts_with('0')
-        && !has_offset
-        && !fields.iter().any(IndexField::is_in_list)
-        && forms.all(|form| form == first)
 }

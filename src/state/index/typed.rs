@@ -109,11 +109,7 @@ impl<T: OwnedStruct + Introspect, K: IndexKey> SortedIndex<T, K> {
         range: R,
     ) -> impl DoubleEndedIterator<Item = T::Reader<'s>> + use<'s, T, K, R> {
         self.scan(state, |index| {
-            let pattern = |key: &K::Borrowed<'k>| {
-                let values = K::values(*key);
-                index.warnings.log(values.as_ref().len());
-                index.pattern(values.as_ref())
-            };
+            let pattern = |key: &K::Borrowed<'k>| index.pattern(K::values(*key).as_ref());
             index.between(range.start_bound().map(pattern), range.end_bound().map(pattern))
         })
         .map(|row| row.typed::<T>())

@@ -10,7 +10,6 @@ use crate::lines::word;
 use crate::schema::Logical;
 use crate::segment::Segment;
 use crate::state::State;
-use crate::state::index::IndexInternals;
 use crate::state::view::{Files, Parts, label_word, path_word, type_word};
 
 /// The feature of views and readers that know the lines `cells`.
@@ -35,7 +34,7 @@ impl Index {
 
     pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
         let mut lines = format!("index {} {}\n", word(&self.definition.name), self.definition.kind);
-        lines.extend(self.fields().iter().enumerate().map(|(at, field)| self.field_lines(at, field)));
+        lines.extend(self.fields().iter().map(|field| self.field_lines(field)));
         if self.runs.iter().any(|run| run.cells.is_some()) {
             lines += &format!("needs {INDEX_CELLS}\n");
         }
@@ -45,14 +44,13 @@ impl Index {
         Ok(lines)
     }
 
-    fn field_lines(&self, at: usize, field: &IndexField) -> String {
+    fn field_lines(&self, field: &IndexField) -> String {
         let (value_type, label) = (type_word(&self.plan.schema, field.value_type()), field.label.as_ref());
         let folded = if field.is_folded { " folded" } else { "" };
         let mut lines = format!("on {} {value_type} {}{folded}\n", word(field.name()), label_word(label));
         if label.is_some_and(Logical::is_decimal) {
             lines += "needs index-on-long-decimal\n";
         }
-        lines.extend(self.range_warning(at + 1).map(|text| format!("warning {}\n", word(text))));
         lines
     }
 }
@@ -72,8 +70,8 @@ impl IntervalIndex {
         if axis.excludes_start {
             lines += "needs exclusive-start\nexclusive-start\n";
         }
-        let fields = axis.equal.iter().chain([&axis.field]).enumerate();
-        lines.extend(fields.map(|(at, field)| self.sorted.field_lines(at, field)));
+        let fields = axis.equal.iter().chain([&axis.field]);
+        lines.extend(fields.map(|field| self.sorted.field_lines(field)));
         for (run, links) in self.runs() {
             lines += &run.view(&self.sorted.plan, parts, files)?;
             lines += &format!("links {}\n", files.in_segment(links.recipe, &links.segment, 8)?);

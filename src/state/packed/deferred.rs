@@ -245,6 +245,10 @@ impl UncheckedTable {
     ) -> Result<Option<Fingerprint>, OpenError> {
         let (mut done, mut found) = (0, Fingerprint::default());
         loop {
+            // A consumer that has ended writes no note, because its folder may have been deleted.
+            if stopped() {
+                return Ok(None);
+            }
             match self.progress() {
                 Some(CheckProgress::Summed { shards, sum }) if shards >= done => {
                     (done, found) = (shards, sum);
@@ -254,9 +258,6 @@ impl UncheckedTable {
                 _ => self.note.write(object, CheckProgress::Summed { shards: done, sum: found }),
             }
             let Some(shard) = self.table.base.shards().get(done) else { return Ok(Some(found)) };
-            if stopped() {
-                return Ok(None);
-            }
             found = found.plus(self.check_shard(done, shard)?);
             done += 1;
         }

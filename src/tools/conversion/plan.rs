@@ -1,5 +1,6 @@
 //! Compiles the plan of a schema.
 
+use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{DefaultValue, EnumIndex, Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
 use crate::wire::{ElementSize, data_bits, element_size};
 
@@ -46,14 +47,23 @@ impl ConversionPlan {
 pub struct FieldPlan {
     /// Selects this field, if it is a member of a union.
     pub(super) member: Option<Discriminant>,
-    /// Selects the value of an optional group.
-    pub(super) presence: Option<Discriminant>,
+    /// Set for a number, bool or enum that can be null.
+    pub(super) presence: Option<Presence>,
     /// The first bit in the data section, or the number of the pointer.
     pub(super) offset: u32,
     pub(super) default_bits: u64,
     /// A message whose root takes the place of a null pointer.
     pub(super) default_message: Option<Box<[u64]>>,
     pub(super) kind: ValueKind,
+}
+
+/// What shows that a record has a value.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Presence {
+    /// The discriminant of an optional group.
+    Selected(Discriminant),
+    /// Any of the so many bits of an unfilled field.
+    Written { width: u32 },
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -97,11 +107,12 @@ impl FieldPlan {
     fn new(schema: &Schema, parent: &StructDefinition, field: &Field, defaults: PointerDefaults) -> Self {
         let member = parent.discriminant_offset.zip(field.discriminant);
         let member = member.map(|(offset, value)| Discriminant { offset, value });
+        let default_is_null = schema.default_is_null(parent, field);
         match &field.kind {
             FieldKind::Group(group) => match schema.optional_value(*group) {
                 Some(value) => {
                     let value = Self::new(schema, schema.structure(*group), value, defaults);
-                    Self { member, presence: value.member, ..value }
+                    Self { member, presence: value.member.map(Presence::Selected), ..value }
                 }
                 None => {
                     let kind = ValueKind::inline(schema, *group);
@@ -110,11 +121,15 @@ impl FieldPlan {
             },
             FieldKind::Slot { offset, value_type, default } => Self {
                 member,
-                presence: None,
+                presence: data_bits(value_type)
+                    .filter(|_| default_is_null)
+                    .map(|width| Presence::Written { width }),
                 offset: offset.saturating_mul(data_bits(value_type).unwrap_or(1)),
                 default_bits: default.bits(),
                 default_message: match (default, defaults) {
-                    (DefaultValue::Pointer(message), PointerDefaults::Applied) => Some(message[..].into()),
+                    (DefaultValue::Pointer(message), PointerDefaults::Applied) if !default_is_null => {
+                        Some(message[..].into())
+                    }
                     _ => None,
                 },
                 kind: ValueKind::new(schema, value_type),

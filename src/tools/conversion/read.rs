@@ -2,7 +2,7 @@
 //!
 //! All of this is inlined into the loop of a binding, so that a [`PlannedValue`] never exists in memory.
 
-use super::plan::{Discriminant, FieldPlan, VALUE_BYTES, ValueKind};
+use super::plan::{Discriminant, FieldPlan, Presence, VALUE_BYTES, ValueKind};
 use super::{Allowance, ConversionError};
 use crate::schema::{EnumIndex, StructIndex};
 use crate::wire::{ListReader, MAX_NESTING, Pointer, StructReader, WireError};
@@ -71,7 +71,11 @@ impl<'a> PlannedStruct<'a> {
     /// Reads a field that the struct [has](Self::has).
     #[inline(always)]
     pub fn get(self, field: &'a FieldPlan, allowance: &mut Allowance) -> Result<PlannedValue<'a>> {
-        if !self.selects(field.presence) {
+        let has_value = field.presence.is_none_or(|presence| match presence {
+            Presence::Selected(discriminant) => self.selects(Some(discriminant)),
+            Presence::Written { width } => self.reader.bits(field.offset / width, width) != 0,
+        });
+        if !has_value {
             return Ok(PlannedValue::Null);
         }
         read(&field.kind, InStruct(self.reader, field), self.depth, allowance)

@@ -1,5 +1,6 @@
 //! Compiles a schema for the printer.
 
+use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{
     DefaultValue, EnumIndex, Field, FieldKind, Logical, Schema, StructDefinition, StructIndex, Type,
 };
@@ -73,6 +74,12 @@ pub(super) enum ValuePlan {
     /// The value of an optional group, which is present if the discriminant is 1.
     Optional {
         discriminant_offset: u32,
+        value: Box<ValuePlan>,
+    },
+    /// The value of an unfilled field, which is present if any of its bits is set.
+    Unfilled {
+        offset: u32,
+        width: u32,
         value: Box<ValuePlan>,
     },
 }
@@ -155,7 +162,12 @@ impl MemberPlan {
             padded_prefix: std::array::from_fn(|at| prefix.get(at).copied().unwrap_or(0)),
             prefix: prefix.into(),
             discriminant: field.discriminant,
-            value: ValuePlan::new(schema, &field.kind, schema.logical(parent, field)),
+            value: match ValuePlan::new(schema, &field.kind, schema.logical(parent, field)) {
+                value @ ValuePlan::Data { offset, width, .. } if schema.default_is_null(parent, field) => {
+                    ValuePlan::Unfilled { offset, width, value: Box::new(value) }
+                }
+                value => value,
+            },
         }
     }
 }

@@ -141,6 +141,10 @@ impl<'a> Printing<'a> {
                 None => self.null(),
             },
             ValuePlan::List { pointer, list } => self.list(list, reader.list(*pointer)?)?,
+            ValuePlan::Unfilled { offset, width, value } => match reader.bits(*offset, *width) {
+                0 => self.null(),
+                _ => self.value(value, reader)?,
+            },
             ValuePlan::Group(group) => self.structure(*group, reader)?,
             ValuePlan::Optional { discriminant_offset, value } => match reader.u16(*discriminant_offset) {
                 0 => self.null(),

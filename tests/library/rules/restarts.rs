@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use hollowcast::consumer::{ConsumerBuilder, Wait};
 use hollowcast::internal::prelude::*;
-use hollowcast::{Consumer, Producer};
+use hollowcast::store::RetryOptions;
+use hollowcast::{Consumer, ErrorKind, Producer};
 use tokio::time::{Instant, sleep};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -43,7 +44,7 @@ async fn a_restart_waits_for_a_download_that_makes_progress_semantics_24() {
         (SLOW, (2, 10)),
         (Answer::Trickle(2 * SECOND), (1, 30)),
         (Answer::Delay(2 * SECOND), (2, 2)),
-        (Answer::Delay(20 * SECOND), (1, 4)),
+        (Answer::Delay(20 * SECOND), (1, 5)),
     ] {
         let fixture = Fixture::new();
         let (consumer, seconds) = restart(&fixture, answer, job(&fixture)).await;
@@ -59,7 +60,7 @@ async fn a_restart_serves_the_recorded_version_if_the_download_fails_semantics_2
         let fixture = Fixture::new();
         let (consumer, seconds) = restart(&fixture, answer, job(&fixture)).await;
         assert_eq!(consumer.read().version().0, 1);
-        assert!(seconds <= 4, "{answer:?}: {seconds} s");
+        assert!(seconds <= 5, "{answer:?}: {seconds} s");
     }
 }
 
@@ -86,7 +87,7 @@ async fn the_settings_of_the_program_limit_a_restart_semantics_24() {
 #[tokio::test(start_paused = true)]
 async fn a_restart_gets_the_current_version_from_a_slow_store_semantics_24() {
     // The last store cannot be told from one that is down.
-    for (milliseconds, expected) in [(600, 2), (950, 2), (1500, 1)] {
+    for (milliseconds, expected) in [(600, 2), (1300, 2), (4500, 2), (6000, 1)] {
         let fixture = Fixture::new();
         let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
         drop(job(&fixture).start().await.unwrap());
@@ -98,13 +99,13 @@ async fn a_restart_gets_the_current_version_from_a_slow_store_semantics_24() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_a_listing_of_another_entry_extends_a_restart_semantics_24() {
+async fn a_restart_gives_up_a_request_that_fails_or_stalls_for_five_seconds_semantics_24() {
     for (versions, part, answer, expected) in [
-        (1, "", Answer::Hang, 1),
-        (1, "", Answer::Fail, 1),
-        (1, "LIST", Answer::Hang, 1),
-        (0, "GET", Answer::Hang, 1),
-        (1, "GET", Answer::Hang, 4),
+        (1, "", Answer::Hang, 5),
+        (1, "", Answer::Fail, 2),
+        (1, "LIST", Answer::Hang, 5),
+        (0, "GET", Answer::Hang, 5),
+        (1, "GET", Answer::Hang, 5),
     ] {
         let fixture = Fixture::new();
         let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
@@ -115,6 +116,33 @@ async fn only_a_listing_of_another_entry_extends_a_restart_semantics_24() {
         let version = job(&fixture).start().await.unwrap().read().version().0;
         assert_eq!((version, begun.elapsed().as_secs()), (1, expected), "{versions}, {part:?}, {answer:?}");
     }
+}
+
+/// The wait used to be checked only between two refreshes, each of which ran until its retries had ended.
+#[tokio::test(start_paused = true)]
+async fn the_wait_limits_the_whole_start_of_a_new_host_semantics_23() {
+    for answer in [Answer::Hang, Answer::Fail, SLOW] {
+        let fixture = Fixture::new();
+        drop(fixture.producer_with(&[(1, "Oslo")]).await);
+        fixture.store.answer("", answer);
+        let dataset = fixture.dataset().with_retries(RetryOptions::default());
+        let begun = Instant::now();
+        let started = Consumer::builder(&dataset).memory(fixture.mapped()).wait(Wait::AtMost(2 * SECOND));
+        let error = started.start().await.err().unwrap();
+        assert_eq!((error.kind(), begun.elapsed().as_secs()), (ErrorKind::Unavailable, 2), "{error}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_report_recreates_a_dataset_that_has_vanished() {
+    let fixture = Fixture::new();
+    drop(fixture.producer_with(&[(1, "Oslo")]).await);
+    drop(job(&fixture).start().await.unwrap());
+    fixture.remove().await;
+    let consumer = job(&fixture).name("shop").start().await.unwrap();
+    sleep(600 * SECOND).await;
+    consumer.leave().await;
+    assert_eq!(fixture.objects("fleet").await, [""; 0]);
 }
 
 /// The error used to advise publishing a first version.

@@ -180,10 +180,22 @@ async fn a_consumer_starts_pinned_or_fails_semantics_21() {
         "a missing version is not waited for: {none}"
     );
 
-    // Without the store, a consumer starts from the recorded state only if that is the pinned version.
+    // Without the store, a consumer starts only if a recorded state is the pinned version.
     fixture.store.answer("", Answer::Fail);
+    assert_eq!(pinned(2).start().await.unwrap().read().version().0, 2);
     assert_eq!(pinned(3).start().await.unwrap().read().version().0, 3);
-    assert!(pinned(2).wait(Wait::Never).start().await.is_err());
+    assert!(pinned(1).wait(Wait::Never).start().await.is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_consumer_that_has_only_run_pinned_restarts_without_its_store_semantics_24() {
+    let fixture = Fixture::new();
+    grow(&mut fixture.producer_with(&FIRST).await, 2).await;
+    let builder = || fixture.quiet_consumer().memory(fixture.mapped());
+    drop(builder().pinned(Version(1)).start().await.unwrap());
+    fixture.store.answer("", Answer::Fail);
+    assert_eq!(cities(&builder().pinned(Version(1)).start().await.unwrap().read()), city_map(&FIRST));
+    assert!(builder().start().await.is_err(), "the pin must not reach a consumer that follows the log");
 }
 
 /// Another dataset took the place of the first one while no consumer ran.

@@ -49,8 +49,8 @@ async fn generated_code_names_its_fields_semantics_38() {
     published(
         producer.cycle(|writer| writer.add::<keys_capnp::item::Owned>(|mut item| item.set_id(1))).await,
     );
-    let required = fixture.quiet_consumer().require::<later_capnp::item::Owned>().start().await.unwrap();
-    assert_eq!(required.status().unfilled_fields, ["Item.stock"]);
+    let refusal = fixture.quiet_consumer().require::<later_capnp::item::Owned>().start().await.err().unwrap();
+    assert!(refusal.to_string().contains("it has no field Item.stock"), "{refusal}");
 
     let consumer = fixture.consumer().await;
     consumer.table::<keys_capnp::item::Owned, u32>().unwrap();

@@ -191,7 +191,8 @@ impl GoFile<'_> {
             let (type_name, result) = self.read(&leaf.shape, value);
             add("*", "reads *", &format!("() {type_name}"), format!("return {result}"));
         }
-        if leaf.is_nullable {
+        // Any field is null if the version does not fill it.
+        if leaf.is_nullable || !matches!(leaf.shape, Shape::Void) {
             add("Has*", "tells whether * has a value", "() bool", format!("return !{value}.IsNull()"));
         }
         match (&leaf.shape, &leaf.stored) {

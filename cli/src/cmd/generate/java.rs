@@ -193,7 +193,8 @@ fn accessors(model: &Model<'_>, leaf: &Member, field: &str, getter: &str, names:
         (None, Shape::Void) => String::new(),
         (None, _) => getter(&boxed, &format!("{decoder}.read(struct, {field})")),
     };
-    if leaf.is_nullable {
+    // Any field is null if the version does not fill it.
+    if leaf.is_nullable || !matches!(leaf.shape, Shape::Void) {
         code += &method(
             &format!("Tells whether the field {shown} has a value."),
             &format!("boolean {}()", names.claim(&format!("has{capital}"))),

@@ -165,7 +165,7 @@ impl Filter {
             Value::Text(text) => text,
             Value::Bool(value) => value.to_string(),
         });
-        Condition { field: self.0.to_owned(), operator: self.1, value }
+        Condition { field: self.0.to_owned(), operator: self.1, value, is_quoted: true }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Reads a field of many structs into its column.
 
 use hollowcast::Result;
+use hollowcast::internal::prelude::*;
 use hollowcast::internal::wire::{ElementSize, Pointer, StructReader, element_size};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Schema, StructIndex, Type};
 
@@ -12,6 +13,7 @@ pub(super) struct Member<'s> {
     /// The offsets and values of the discriminants with which the member has a value.
     discriminants: Vec<(u32, u16)>,
     place: Place<'s>,
+    default_is_null: bool,
     pub(super) column: Column<'s>,
 }
 
@@ -37,7 +39,8 @@ impl<'s> Member<'s> {
             }
         };
         let column = Column::of_type(layout, &value_type, label, open);
-        Self { name, discriminants, place: Place::of(schema, field), column }
+        let default_is_null = schema.default_is_null(schema.structure(parent), field);
+        Self { name, discriminants, place: Place::of(schema, field), default_is_null, column }
     }
 
     pub(super) fn push(&mut self, parents: &[Option<StructReader<'s>>]) -> Result<()> {
@@ -49,12 +52,16 @@ impl<'s> Member<'s> {
             Place::Data { offset, width, default } => {
                 let bits =
                     |parent: &StructReader<'_>| if width == 0 { 0 } else { parent.bits(offset, width) };
-                self.column.push_bits(parents.map(|parent| Some(bits(parent?) ^ default)))
+                let has_value = |bits: &u64| *bits != 0 || !self.default_is_null;
+                self.column
+                    .push_bits(parents.map(|parent| Some(parent.map(bits).filter(has_value)? ^ default)))
             }
             Place::Pointer { index, default } => self.column.push_pointers(parents.map(|parent| {
                 let Some(parent) = parent else { return Ok(Pointer::Null) };
                 match (parent.pointer(index)?, default) {
-                    (Pointer::Null, DefaultValue::Pointer(message)) => Pointer::at(message, 0),
+                    (Pointer::Null, DefaultValue::Pointer(message)) if !self.default_is_null => {
+                        Pointer::at(message, 0)
+                    }
                     (pointer, _) => Ok(pointer),
                 }
             })),

@@ -1,12 +1,13 @@
 //! What people must know after they have changed the log. The command line prints these notes, and Python turns them into warnings.
 
+use std::fmt::Display;
+
 use hollowcast::Dataset;
 use hollowcast::advice::{Message, Term, escaped};
-use hollowcast::internal::fleet::{Demand, some_names};
-use hollowcast::internal::format::{Manifest, ManifestReference};
+use hollowcast::internal::fleet::{Demand, NamedFields, some_names};
+use hollowcast::internal::format::ManifestReference;
 use hollowcast::internal::loader::Chain;
 use hollowcast::internal::log::LogEntry;
-use hollowcast::internal::unfilled::UNFILLED;
 use hollowcast::rollout::Staging;
 
 use super::fields::VersionFields;
@@ -39,38 +40,42 @@ pub async fn of_pinned_parts(dataset: &Dataset, entry: &LogEntry, ring: &str) ->
     ))
 }
 
-/// Warns if the pin of a ring takes fields from consumers, and names their programs.
-pub async fn of_pinned_fields(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Option<String> {
-    let (newest, pinned) = (entry.latest?, entry.target(ring).manifest?);
-    let version = pinned.version;
-    let manifests = Box::pin(Chain::at(dataset, entry.clone()).readable([newest, pinned])).await;
-    let is_whole = |manifest: &Manifest| !UNFILLED.read(&manifest.tags).has_fields();
-    if manifests
-        .get(&newest)
-        .zip(manifests.get(&pinned))
-        .is_some_and(|(newest, pinned)| newest.schema_hash == pinned.schema_hash && is_whole(pinned))
-    {
-        return None;
-    }
+/// Names the programs that will refuse the version to which a pin or a rollback sends the consumers of a ring.
+///
+/// Each line says what works for that program. The error is a warning that the fields or the reports cannot be read.
+pub async fn of_refusals(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Result<Vec<String>, String> {
+    let version = entry.target(ring).version();
     let mut demand = Box::pin(Demand::read(dataset)).await;
-    demand.readers.retain(|reader| reader.target == version);
-    if demand.readers.is_empty() && demand.failure.is_none() {
-        return None;
-    }
-    let filled = match VersionFields::read(dataset, entry, version).await {
-        Ok(fields) => fields.filled(),
-        Err(error) => {
-            return Some(format!("warning: the fields of version {version} cannot be read: {error}"));
-        }
+    let unknown = |reason: &dyn Display| {
+        format!("warning: cannot tell whether all named consumers accept version {version}: {reason}")
     };
-    // The newest version may be damaged, which is a common reason for a pin.
-    let newest = VersionFields::read(dataset, entry, newest.version).await;
-    let mut missing = newest.map(|fields| fields.filled().without(&filled)).unwrap_or_default();
-    demand.by_program().into_values().for_each(|named| missing.merge(named.without(&filled)));
-    let names: Vec<_> = missing.names().into_iter().map(|name| escaped(name).into_owned()).collect();
-    let readers =
-        demand.describe(&missing).filter(|_| missing.has_fields() && demand.may_include(&missing))?;
-    Some(format!("warning: version {version} does not populate {}; {readers}", some_names(&names)))
+    if let Some(failure) = &demand.failure {
+        return Err(unknown(failure));
+    }
+    let has_needs = |named: &NamedFields| named.needed.has_fields() || named.present.has_fields();
+    demand
+        .readers
+        .retain(|reader| reader.target == version && reader.named.as_deref().is_some_and(has_needs));
+    if demand.readers.is_empty() {
+        return Ok(Vec::new());
+    }
+    let fields = VersionFields::read(dataset, entry, version).await.map_err(|error| unknown(&error))?;
+    let lines = demand.refusals(&fields.schema, &fields.unfilled).into_iter().map(|(program, lacking)| {
+        let (names, program) = (some_names(&Vec::from_iter(lacking.fields)), escaped(program));
+        let (lack, remedy) = match lacking.needs_values {
+            false if version != entry.latest_version() => (
+                "has no field",
+                format!("run `hollowcast rollback URL {version}`, which keeps the field in the schema, and then `hollowcast unpin URL`"),
+            ),
+            false => ("has no field", "deploy it without that field, or publish a version that has it".to_owned()),
+            true => (
+                "does not populate",
+                "deploy it with that field optional, or publish a corrected version that has the values".to_owned(),
+            ),
+        };
+        format!("{program} will refuse version {version}, which {lack} {names}, and keeps the data that it has; {remedy}")
+    });
+    Ok(lines.collect())
 }
 
 /// Warns if consumers of a part cannot follow a publication. Programs with a log get this from the producer.

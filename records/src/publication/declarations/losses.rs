@@ -14,7 +14,7 @@ use crate::publication::error::Mismatch;
 use crate::publication::{Content, InputOptions, Records};
 
 impl Declarations {
-    /// Returns the fields that the records lack. Refuses to lose one that would read as an invented value.
+    /// Returns the fields that the records lack. Refuses to lose one that cannot be null.
     ///
     /// `standby` has loaded the `newest` version.
     pub(in crate::publication) fn guard_fields(
@@ -48,8 +48,7 @@ impl Declarations {
         if refused.is_empty() {
             return Ok(lacking);
         }
-        let text =
-            |loss: &Loss| format!("{} would read as {}", escaped(&loss.name), loss.default.unwrap_or("null"));
+        let text = |loss: &Loss| format!("{} would lose its values", escaped(&loss.name));
         let fields = refused.iter().map(text).collect::<BTreeSet<_>>().into_iter().collect();
         Err(Error::from(Mismatch::LostFields { fields }).losing(Loss::fields(&refused)))
     }

@@ -66,25 +66,25 @@ impl NoOverlap {
         )
     }
 
-    /// Returns a warning if a question of `containing` reads these periods otherwise than this rule.
+    /// Explains how a question of `containing` reads these periods otherwise than this rule.
     ///
     /// `filters` is given if only one of several matches is shown.
     #[doc(hidden)]
     #[must_use]
-    pub fn warning(&self, type_name: &str, question: &str, filters: Option<&[Condition]>) -> Option<String> {
+    pub fn conflict(&self, type_name: &str, question: &str, filters: Option<&[Condition]>) -> Option<String> {
         let [equal @ .., first, last] = &self.fields[..] else { return None };
         let (own, asked) = (Ends::new(first, last), Ends::of(question.split_once('=')?.0)?);
         let is_for_type = self.type_name.as_deref().is_none_or(|name| name == type_name);
         if !is_for_type || (asked.first, asked.last) != (own.first, own.last) {
             return None;
         }
-        if let Some(warning) = asked.warning(own, "a stored rule") {
-            return Some(warning);
+        if let Some(conflict) = asked.conflict(own) {
+            return Some(conflict);
         }
         let filters = filters?;
         let free = equal.iter().find(|field| filters.iter().all(|filter| filter.field != **field))?;
         Some(format!(
-            "several records match, because each {free} has its own periods; add a filter on {free}"
+            "several records match, because each {free} has its own periods; add a filter on {free}, or pass --all"
         ))
     }
 }

@@ -150,10 +150,10 @@ impl Require {
 
     /// Whether the value is a number without quotes, and a comparison of texts would let wrong numbers pass.
     fn is_about_numbers(&self) -> bool {
-        let Condition { operator, value, .. } = &self.condition;
+        let Condition { operator, value, is_quoted, .. } = &self.condition;
         !matches!(operator, Operator::Equal | Operator::BeginsWith)
             && value.as_deref().and_then(Number::parse).is_some()
-            && !self.text.trim_end().ends_with('"')
+            && !is_quoted
     }
 
     /// Checks all records of a table.
@@ -187,7 +187,7 @@ impl Require {
     /// Returns a warning if the rule seems to join several conditions, or has the quotes of another language. The rule then does not log it.
     #[must_use]
     pub fn warning(&self, schema: Option<&Schema>) -> Option<String> {
-        let warning = self.misspelling(schema)?.warning(&self.text);
+        let warning = self.misspelling(schema)?.explain(&self.text);
         self.silence();
         Some(format!("the rule {warning}"))
     }

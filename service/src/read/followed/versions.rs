@@ -156,7 +156,7 @@ impl Followed {
             }
             loaded => loaded?,
         };
-        Ok(Prepared::new(loaded.state, Some(current)))
+        Ok(Prepared::new(loaded.for_reading().state, Some(current)))
     }
 
     /// Frees all versions but the current one. After a repair, they may come from a stolen key, and prove nothing by

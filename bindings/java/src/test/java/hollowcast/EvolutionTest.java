@@ -188,7 +188,7 @@ class EvolutionTest extends Fixture {
         contains("Item.price", assertThrows(HollowcastException.class, () -> producer.build().runCycle(records)));
         assertEquals(2, producer.allowMissing().build().runCycle(records));
         assertEquals(1, warnings.size(), warnings::toString);
-        contains("Item.Parts.count (it reads as 0), Item.price", warnings);
+        contains("Item.Parts.count (it reads as null), Item.price", warnings);
     }
 
     @Test

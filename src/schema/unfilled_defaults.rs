@@ -1,0 +1,74 @@
+//! The fields whose default reads as null in one version (keeps semantics 38).
+//!
+//! A number that cannot be null is stored as 0 if nobody has written it. So the schema of a state that is read marks
+//! each such field that the version does not fill. Readers compile their plans for each schema anyway, so all other
+//! fields cost no check. The marks are not stored, and do not count when schemas are compared.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use super::stored_fields::fields_of;
+use super::{Field, FieldsByType, Schema, StructDefinition};
+
+/// The ordinals of the marked fields, by the name of their struct or group.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct UnfilledDefaults(BTreeMap<String, BTreeSet<u16>>);
+
+impl UnfilledDefaults {
+    /// Marks the `unfilled` fields that cannot be null. A key always has a value.
+    fn new(schema: &Schema, unfilled: &FieldsByType) -> Self {
+        let mut marked = HashSet::new();
+        for (type_name, names) in &unfilled.0 {
+            let fields = fields_of(schema, type_name).into_iter();
+            let fields = fields.filter(|stored| stored.default.is_some() && names.contains(&stored.name));
+            marked.extend(fields.map(|stored| std::ptr::from_ref(stored.field)));
+        }
+        if marked.is_empty() {
+            return Self::default();
+        }
+        for record in schema.types() {
+            for path in &record.key {
+                marked.remove(&std::ptr::from_ref(schema.field(record.structure, path)));
+            }
+        }
+        let mut ordinals = BTreeMap::<_, BTreeSet<_>>::new();
+        for parent in schema.structs() {
+            for field in parent.fields.iter().filter(|field| marked.contains(&std::ptr::from_ref(*field))) {
+                ordinals.entry(parent.name.clone()).or_default().extend(field.ordinal);
+            }
+        }
+        Self(ordinals)
+    }
+
+    #[cold]
+    fn contains(&self, parent: &StructDefinition, field: &Field) -> bool {
+        self.0.get(&parent.name).zip(field.ordinal).is_some_and(|(marked, own)| marked.contains(&own))
+    }
+}
+
+impl Schema {
+    /// Returns the schema that marks the `unfilled` fields and no others, unless this one does so.
+    pub(crate) fn with_null_defaults(&self, unfilled: &FieldsByType) -> Option<Self> {
+        let unfilled_defaults = UnfilledDefaults::new(self, unfilled);
+        (unfilled_defaults != self.unfilled_defaults).then(|| Self { unfilled_defaults, ..self.clone() })
+    }
+}
+
+/// Methods of [`Schema`] that only Hollowcast's own crates use.
+pub trait SchemaDefaults {
+    /// Tells whether a field of the struct or group `parent` is null in the records where it has its default.
+    fn default_is_null(&self, parent: &StructDefinition, field: &Field) -> bool;
+
+    /// Tells whether both schemas are equal, and read the same defaults as null.
+    fn reads_like(&self, other: &Schema) -> bool;
+}
+
+impl SchemaDefaults for Schema {
+    #[inline]
+    fn default_is_null(&self, parent: &StructDefinition, field: &Field) -> bool {
+        !self.unfilled_defaults.0.is_empty() && self.unfilled_defaults.contains(parent, field)
+    }
+
+    fn reads_like(&self, other: &Schema) -> bool {
+        std::ptr::eq(self, other) || self.unfilled_defaults == other.unfilled_defaults && self == other
+    }
+}
