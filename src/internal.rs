@@ -279,6 +279,8 @@ pub mod tasks {
 }
 
 pub mod tools {
+    pub use crate::tools::stats::stats_within;
+
     pub mod conversion {
         pub use crate::tools::conversion::{
             Allowance, ConversionError, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct,

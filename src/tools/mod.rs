@@ -53,7 +53,7 @@ pub(crate) mod conversion;
 mod diff;
 pub(crate) mod history;
 pub mod json;
-mod stats;
+pub(crate) mod stats;
 mod verify;
 
 pub use crate::log::Refusal;

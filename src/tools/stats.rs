@@ -43,13 +43,22 @@ pub struct FieldStats {
     pub distinct: Option<u64>,
 }
 
+/// Runs [`TypeStats::of_state`] in bounded memory: the fields of a type each get an equal share of `values`, and a field
+/// with more distinct values than that has no count.
+///
+/// # Errors
+/// `Corrupt` for a malformed record.
+pub fn stats_within(state: &State, values: usize) -> Result<Vec<TypeStats>, WireError> {
+    state.tables().iter().map(|table| TypeStats::of_table(state.schema(), table, values)).collect()
+}
+
 impl TypeStats {
     /// Returns the statistics of every type. Reads all records.
     ///
     /// # Errors
     /// `Corrupt` for a malformed record.
     pub fn of_state(state: &State) -> Result<Vec<Self>, WireError> {
-        state.tables().iter().map(|table| Self::of_table(state.schema(), table)).collect()
+        stats_within(state, usize::MAX)
     }
 
     /// Returns the average size of a record in memory with plain rows, in bytes.
@@ -77,12 +86,13 @@ impl TypeStats {
         known + (u128::from(all) * u128::from(packed) / u128::from(plain.max(1))) as u64
     }
 
-    fn of_table(schema: &Schema, table: &Table) -> Result<Self, WireError> {
+    fn of_table(schema: &Schema, table: &Table, values: usize) -> Result<Self, WireError> {
         let shards = table.base.shards();
         let overlay: Vec<u64> = table.overlay.live_sections().map(|(_, live)| live.section.bytes()).collect();
         let index = schema.find_type(table.name()).expect("a table is of a type of its schema");
         let fields = &schema.structure(schema.record_type(index).structure).fields;
         let mut tallies: Vec<_> = fields.iter().map(|field| FieldTally::new(schema, &field.kind)).collect();
+        let most = values / tallies.iter().filter(|tally| tally.seen.hashes.is_some()).count().max(1);
         let mut rows_bytes = 0;
         // A packed table is unpacked one shard at a time.
         for shard in shards {
@@ -91,10 +101,10 @@ impl TypeStats {
                 let rows = || {
                     shard.rows(&table.slots).map(|(slot, _)| plain.row((slot.0 - shard.first_slot) as u32))
                 };
-                tallies.iter_mut().try_for_each(|tally| tally.add(rows()))
+                tallies.iter_mut().try_for_each(|tally| tally.add(rows(), most))
             })?;
         }
-        tallies.iter_mut().try_for_each(|tally| tally.add(table.overlay_rows().map(|(_, row)| row)))?;
+        tallies.iter_mut().try_for_each(|tally| tally.add(table.overlay_rows().map(|(_, row)| row), most))?;
         let fields =
             fields.iter().zip(tallies).map(|(field, tally)| tally.finish(field.shown_name(), table.len()));
         Ok(Self {
@@ -123,34 +133,37 @@ impl FieldTally {
     fn new(schema: &Schema, kind: &FieldKind) -> Self {
         let mut slots = Slots::default();
         slots.collect(schema, kind);
-        Self { slots, seen: Seen::default(), pointed_bytes: 0 }
+        let seen =
+            Seen { addresses: HashSet::new(), hashes: (!slots.pointers.is_empty()).then(HashSet::new) };
+        Self { slots, seen, pointed_bytes: 0 }
     }
 
-    /// Adds rows that share no section with earlier rows.
-    fn add<'r>(&mut self, rows: impl Iterator<Item = Row<'r>>) -> Result<(), WireError> {
+    /// Adds rows that share no section with earlier rows. Stops counting values once there are more than `most`.
+    fn add<'r>(&mut self, rows: impl Iterator<Item = Row<'r>>, most: usize) -> Result<(), WireError> {
         for row in rows {
             for pointer in &self.slots.pointers {
                 self.pointed_bytes += 8 + self.seen.add(row, *pointer)?;
             }
+            self.seen.hashes.take_if(|hashes| hashes.len() > most);
         }
         // The next section may get the memory of this one.
-        self.seen.addresses.clear();
+        self.seen.addresses = HashSet::new();
         Ok(())
     }
 
     fn finish(self, name: &str, records: u64) -> FieldStats {
         let bytes = self.slots.bits.div_ceil(8) * records + self.pointed_bytes;
-        let distinct = (!self.slots.pointers.is_empty()).then_some(self.seen.hashes.len() as u64);
+        let distinct = self.seen.hashes.map(|hashes| hashes.len() as u64);
         FieldStats { name: name.to_owned(), bytes, distinct }
     }
 }
 
 /// The values of a field that were counted.
-#[derive(Default)]
 struct Seen {
     /// Records share equal values only within a section, so a value can be stored at several addresses.
     addresses: HashSet<usize>,
-    hashes: HashSet<u64>,
+    /// `None` if the values are not counted.
+    hashes: Option<HashSet<u64>>,
 }
 
 impl Seen {
@@ -168,7 +181,9 @@ impl Seen {
         if !bytes.is_empty() && !self.addresses.insert(bytes.as_ptr().addr()) {
             return Ok(0);
         }
-        self.hashes.insert(xxh3_64(bytes).wrapping_add(kind_and_size));
+        if let Some(hashes) = &mut self.hashes {
+            hashes.insert(xxh3_64(bytes).wrapping_add(kind_and_size));
+        }
         Ok(bytes.len() as u64)
     }
 }

@@ -293,6 +293,23 @@ mod slow {
     }
 
     #[test]
+    fn the_schema_counts_only_as_many_values_as_fit_in_memory() {
+        let sandbox = Sandbox::new();
+        // Each of 100 fields has a hundredth of the million values that are counted.
+        let others: Vec<_> = (0..98).map(|field| format!("other{field}")).collect();
+        let line = |id| format!("{id},n{},n{id}{}\n", id % 10_000, ",x".repeat(others.len()));
+        let file =
+            format!("id,enough,more,{}\n{}", others.join(","), (0..10_001).map(line).collect::<String>());
+        sandbox.publish("items.csv", &file, &ITEM).succeeds();
+        let service = serve(&sandbox, "distinct", &[]);
+        service.answers("/airports/schema", ">many<");
+        let answer = service.get("/api/airports/schema");
+        let schema: Value = serde_json::from_str(answer.split_once("\r\n\r\n").unwrap().1).unwrap();
+        let fields = &schema["types"][0]["fields"];
+        assert_eq!([1, 2, 3].map(|field| fields[field]["distinct"].as_u64()), [Some(10_000), None, Some(1)]);
+    }
+
+    #[test]
     fn web_pages_that_nobody_reads_hold_memory() {
         let sandbox = Sandbox::new();
         // HTML takes five bytes for each of these characters, so the page of the record has 36 MB.

@@ -68,6 +68,9 @@ fn fields(record_type: &TypeSchema, has_heading: bool, address: &Address) -> Mar
             @if largest.is_none() && record_type.records > 0 {
                 small.soft data-again="3" { "The memory use of each field is being measured, and will appear here shortly. " a href=(address) { "Try now" } }
             }
+            @if record_type.fields.iter().any(|field| field.has_many_values) {
+                small { "To count the values of all fields, run " code { "hollowcast stats" } "." }
+            }
             @if let Some(size) = record_type.bytes_per_record.filter(|_| record_type.is_packed) {
                 small { "The records are packed, and take " (bytes((size * record_type.records as f64).round() as u64)) " of memory with their keys." }
             }
@@ -82,7 +85,7 @@ fn row(record_type: &TypeSchema, field: &FieldSchema, largest: Option<u64>) -> M
             th scope="row" { (field.name) @if record_type.key.contains(&field.name) { " " span.tag { "Key" } } }
             td { (field.logical_type.as_ref().unwrap_or(&field.value_type)) @if field.is_optional { span.soft { " or null" } } }
             @if largest.is_some() {
-                td.n { @if let Some(distinct) = field.distinct { (number(distinct)) } }
+                td.n { @if let Some(distinct) = field.distinct { (number(distinct)) } @else if field.has_many_values { span.none { "many" } } }
                 td.n { @if let Some(size) = field.bytes { (bytes(size)) } }
                 td.share.extra {
                     @if let Some(size) = field.bytes {

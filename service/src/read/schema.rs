@@ -9,6 +9,7 @@ use hollowcast::identifiers::ContentHash;
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::tasks;
 use hollowcast::internal::tasks::log_fields::with_version;
+use hollowcast::internal::tools::stats_within;
 use hollowcast::schema::{
     Field, FieldKind, RecordType, Schema, StructDefinition, StructIndex, Type, TypeIndex,
 };
@@ -23,6 +24,8 @@ use super::prepared::Prepared;
 
 /// How long a request waits for sizes, so that it also gets them if each request meets a new version.
 const PATIENCE: Duration = Duration::from_secs(1);
+/// The most distinct values that are counted in all fields of a type together. Each takes up to 20 bytes.
+const COUNTED_VALUES: usize = 1_000_000;
 
 /// The sizes of a dataset's fields. Measuring reads all records, so it happens in the background and only if somebody looks at the schema.
 #[derive(Default)]
@@ -47,7 +50,7 @@ impl Sizes {
     }
 
     fn measure(&self, state: &State, content: ContentHash) {
-        match TypeStats::of_state(state) {
+        match stats_within(state, COUNTED_VALUES) {
             Ok(stats) => {
                 self.last.send_replace(Some((content, Arc::new(stats))));
             }
@@ -114,6 +117,8 @@ fn fields(schema: &Schema, record_type: &RecordType, sizes: Option<&TypeStats>) 
             is_optional: is_optional && !is_key,
             bytes: size.map(|size| size.bytes),
             distinct: size.and_then(|size| size.distinct),
+            has_many_values: field.value_type().is_some_and(is_pointer)
+                && size.is_some_and(|size| size.distinct.is_none()),
         }
     });
     described.collect()
@@ -131,14 +136,15 @@ fn logical_type(schema: &Schema, parent: &StructDefinition, field: &Field) -> Op
 /// Returns the type of a field's value, and whether the value can be null.
 fn value_of(schema: &Schema, field: &Field) -> (String, bool) {
     match &field.kind {
-        FieldKind::Slot { value_type, .. } => {
-            let is_pointer = matches!(value_type, Type::Text | Type::Data | Type::Struct(_) | Type::List(_));
-            (schema.type_name(value_type), is_pointer)
-        }
+        FieldKind::Slot { value_type, .. } => (schema.type_name(value_type), is_pointer(value_type)),
         FieldKind::Group(group) => {
             optional_value(schema, *group).unwrap_or_else(|| ("group".to_owned(), false))
         }
     }
+}
+
+fn is_pointer(value_type: &Type) -> bool {
+    matches!(value_type, Type::Text | Type::Data | Type::Struct(_) | Type::List(_))
 }
 
 fn optional_value(schema: &Schema, group: StructIndex) -> Option<(String, bool)> {

@@ -38,7 +38,8 @@ pub enum SchemaFileError {
     /// The compiler is not installed, and the program was built without the feature `schema-compiler`.
     #[error(
         "{file}: `capnp` compiles schemas, and is not on the PATH: install Cap'n Proto (apt install capnproto, \
-         brew install capnp), or pass the output of `capnp compile -o- {file}` from another machine"
+         brew install capnp), or pass the output of `capnp compile -o- {}` from another machine",
+        hollowcast::internal::advice::quoted(.file)
     )]
     NoCompiler {
         /// The file.

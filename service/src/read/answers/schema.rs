@@ -46,6 +46,9 @@ pub(crate) struct FieldSchema {
     pub(crate) is_optional: bool,
     /// Memory of all values as plain rows, in bytes; none until it is measured.
     pub(crate) bytes: Option<u64>,
-    /// Number of distinct stored values; none for numbers, and until it is measured.
+    /// Number of distinct stored values; none for numbers, until it is measured, and if there are too many to count in little memory.
     pub(crate) distinct: Option<u64>,
+    /// Whether `distinct` is missing because there are too many values.
+    #[serde(skip)]
+    pub(crate) has_many_values: bool,
 }
