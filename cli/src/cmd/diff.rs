@@ -49,7 +49,7 @@ pub(crate) struct Diff {
     from: Option<Operand>,
     /// The newer version [default: latest]
     to: Option<VersionName>,
-    /// Print only the number of added, removed and changed records of each type, and how many changed in each field
+    /// Print only the number of added, removed and changed records of each type; changes are also counted by field
     #[arg(long)]
     summary: bool,
     /// Compare only this type

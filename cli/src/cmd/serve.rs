@@ -86,7 +86,7 @@ struct AccessFlags {
     /// Bearer tokens for authentication, one per line: `shop = { sha256 = "…", read = ["prices"], history = ["flags-*"] }`
     #[arg(long, value_name = "FILE")]
     tokens_file: Option<PathBuf>,
-    /// Listen beyond loopback without a token, so that everybody who reaches the port can read all records
+    /// Listen beyond loopback without a token; everybody who reaches the port can then read all records
     #[arg(long)]
     allow_anonymous: bool,
     /// Serve HTTPS with this TLS certificate (PEM)

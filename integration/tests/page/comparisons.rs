@@ -90,7 +90,9 @@ fn long_keys_cover_no_values_and_white_space_is_visible() {
     with_servers(async {
         let release = |names: [&str; 3]| {
             let keys = [String::new(), " ".to_owned(), "long".repeat(30)];
-            keys.iter().zip(names).map(|(id, name)| json!({ "id": id, "name": name })).collect()
+            // Only in a table that scrolls can the key cover anything.
+            let note = "wide ".repeat(20);
+            keys.iter().zip(names).map(|(id, name)| json!({ "id": id, "name": name, "note": note })).collect()
         };
         let (_shop, scene) =
             Scene::of(&[release(["tea", "a b", "tea"]), release(["", "a  b", "tea "])]).await?;

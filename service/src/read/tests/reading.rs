@@ -126,26 +126,29 @@ mod busy {
         let airports = airports();
         let (_state, _datasets, followed) = service(&airports).await;
         let view = followed.current().unwrap();
-        let (mut keys, mut after, mut pages, mut searched) = (Vec::new(), None, 0, 0);
-        loop {
-            let previous = after.clone();
-            let late = RecordQuery { deadline: Instant::now(), ..query("international", after, 100) };
-            let page = view.records("Airport", late).await.unwrap();
-            assert_eq!(page.searched < page.total, page.matches.is_none());
-            assert_ne!(page.next, previous, "each page advances");
-            // One page may search nothing, because a part of the table can have only empty slots.
-            searched += page.searched;
-            keys.extend(page.keys);
-            pages += 1;
-            after = page.next;
-            if after.is_none() {
-                break;
-            }
-        }
         let all = view.records("Airport", query("international", None, 100_000)).await.unwrap();
-        keys.sort();
-        assert!(pages > keys.len().div_ceil(100) && keys == all.keys, "{pages} pages");
-        assert!(searched >= all.total, "only {searched} of {} records were searched", all.total);
+        // Small pages end at their limit. A page with room for all matches ends only because of the time.
+        for limit in [100, all.keys.len()] {
+            let (mut keys, mut after, mut pages, mut searched) = (Vec::new(), None, 0, 0);
+            loop {
+                let previous = after.clone();
+                let late = RecordQuery { deadline: Instant::now(), ..query("international", after, limit) };
+                let page = view.records("Airport", late).await.unwrap();
+                assert_eq!(page.searched < page.total, page.matches.is_none());
+                assert_ne!(page.next, previous, "each page advances");
+                // One page may search nothing, because a part of the table can have only empty slots.
+                searched += page.searched;
+                keys.extend(page.keys);
+                pages += 1;
+                after = page.next;
+                if after.is_none() {
+                    break;
+                }
+            }
+            keys.sort();
+            assert!(pages > 1 && keys == all.keys, "{pages} pages");
+            assert!(searched >= all.total, "only {searched} of {} records were searched", all.total);
+        }
         let deadline = Instant::now() - Duration::from_secs(10);
         let sorted = RecordQuery { sort: "name".to_owned(), ..RecordQuery::new("", 1, deadline) };
         assert_eq!(view.records("Airport", sorted).await.unwrap_err().status().as_u16(), 504);
