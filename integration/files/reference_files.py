@@ -9,6 +9,7 @@ import io
 import ipaddress
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -37,8 +38,9 @@ def ranges(path: Path, read: Callable[[str], int | str]) -> Iterable[Record]:
 
 
 def vendors(path: Path) -> Iterable[Record]:
-    with path.open(encoding="utf-8", newline="") as file:
-        rows = {row["Assignment"]: row for row in csv.DictReader(file)}
+    # Only quoted cells keep their spaces, and `csv` does not tell which these are.
+    text = re.sub(r'"(?:[^"]|"")*"|[^,\r\n]+', lambda cell: cell[0].strip(), path.read_bytes().decode())
+    rows = {row["Assignment"]: row for row in csv.DictReader(io.StringIO(text, newline=""))}
     return [{name: cell or None for name, cell in row.items()} for row in rows.values()]
 
 
