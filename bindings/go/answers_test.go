@@ -8,6 +8,7 @@ import (
 	"iter"
 	"math"
 	"net/netip"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -126,7 +127,7 @@ func TestAKeyIsFoundInEachSpelling(t *testing.T) {
 		kind             string
 		found, malformed []any
 	}{
-		{"Int64", []any{42, "42", 42.0, json.Number("42")}, []any{"", "4x", "42.5", 42.5, math.NaN(), nil, "99999999999999999999"}},
+		{"Int64", []any{42, "42", 42.0, json.Number("42")}, []any{"", "4x", "42.5", 42.5, math.NaN(), (*int)(nil), "99999999999999999999"}},
 		{"Bool", []any{true, "true", "TRUE"}, []any{"yes"}},
 		{"uuid", []any{id, "123E4567-E89B-12D3-A456-426614174000", "{123e4567e89b12d3a456426614174000}"}, []any{"", "{}", id[1:]}},
 		{"ip", []any{"2001:db8::1", "2001:DB8::1", "2001:db8:0:0:0:0:0:1"}, []any{"localhost", netip.Addr{}}},
@@ -191,6 +192,7 @@ func TestAMistakeOfTheProgramIsAnErrorOrPanics(t *testing.T) {
 		"Int64 in field 1, but got a bool":     func() { _ = slices.Collect(sorted.Range(nil, []any{true})) },
 		"Text in field 2, but got a int":       func() { hashed.Get(3, 4) },
 		"Text in its field id, but got a int":  func() { items.Get(1) },
+		"its field id, but got a <nil>":        func() { items.Get(nil) },
 		`the fields ["id"], but got 2 values`:  func() { items.Get("a", "b") },
 		"does not declare as a reference; pub": func() { state.Follow(record.Field("name")) },
 	} {
@@ -204,4 +206,81 @@ func TestAMistakeOfTheProgramIsAnErrorOrPanics(t *testing.T) {
 	equal(t, errors.Is(err, hollowcast.ErrNotFound), true)
 	contains(t, hollowcast.Verdict(hollowcast.Require("Item", map[string]string{"name": "Text -> Item"}), state),
 		"Item.name is a reference to nothing, but the program expects one to Item")
+}
+
+func TestNilIsNoKey(t *testing.T) {
+	state := newHistory(t).publish(`{"id":0}`, "--key=id").open().State()
+	_, _, err := hollowcast.TableOf[struct{ ID int }](state, "Item").Get(nil)
+	equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
+}
+
+func TestANumberIsExactOrAnError(t *testing.T) {
+	h := newHistory(t)
+	h.publish(`{"id":1,"odd":9007199254740993,"even":-9007199254740994,"huge":18446744073709551615,"small":-16777217,`+
+		`"odds":[-128,-9007199254740993],"tiny":1e-300,"tinies":[0,1e-300],"long":9223372037,"short":-9223372036,`+
+		`"extra":{"a":[9007199254740993,9007199254740994,0.5,18446744073709551615,18446744073709551617]}}`,
+		h.schema(`odd @1 :Int64; even @2 :Int64; huge @3 :UInt64; small @4 :Int32; odds @5 :List(Int64); tiny @6 :Float64;
+		tinies @7 :List(Float64); long @8 :Int64 $H.logical("duration(s)"); short @9 :Int64 $H.logical("duration(s)");
+		extra @10 :Text $H.logical("json");`))
+	type fitting struct {
+		Odd, Even, Huge, Odds any
+		Small                 float64
+		Short                 time.Duration
+		Extra                 struct{ A any }
+	}
+	inJSON := []any{int64(1<<53 + 1), float64(1<<53 + 2), 0.5, uint64(math.MaxUint64), json.Number("18446744073709551617")}
+	expected := fitting{
+		int64(1<<53 + 1), -float64(1<<53 + 2), uint64(math.MaxUint64), []any{-128.0, -int64(1<<53 + 1)},
+		-16777217, -9223372036 * time.Second, struct{ A any }{inJSON},
+	}
+	for _, record := range recordsOf(plainAndPacked(h)) {
+		var found fitting
+		var loose map[string]any
+		equal(t, errors.Join(record.Decode(&found), record.Decode(&loose)), nil)
+		if !reflect.DeepEqual(found, expected) || !reflect.DeepEqual(loose["extra"], map[string]any{"a": inJSON}) {
+			t.Errorf("found %#v and %#v", found, loose)
+		}
+		contains(t, refusal[struct{ Odd float64 }](t, record), "Item.odd has 9007199254740993, which the type float64 would round")
+		contains(t, refusal[struct{ Huge *float64 }](t, record), "Item.huge has 18446744073709551615")
+		contains(t, refusal[struct{ Odds []float64 }](t, record), "Item.odds has -9007199254740993")
+		contains(t, refusal[struct{ Small float32 }](t, record), "Item.small has -16777217")
+		contains(t, refusal[struct{ Tiny float32 }](t, record), "Item.tiny has 1e-300, which is too small")
+		contains(t, refusal[struct{ Tinies []float32 }](t, record), "Item.tinies has 1e-300")
+		contains(t, refusal[struct{ Long time.Duration }](t, record), "Item.long has a duration(s) of 9223372037, which is too long")
+	}
+}
+
+func TestAMalformedBoundIsAnErrorAndNoPanic(t *testing.T) {
+	state := hollowcasttest.New(t).Columns("Item", "day=date", "opens=time(s)").
+		Publish("Item", "id", object{"id": 1, "price": 19.5, "day": "2026-03-04", "opens": "09:30:00"}).
+		Open(hollowcast.SortedIndex("price", "Item", "price"), hollowcast.SortedIndex("day", "Item", "day", "id"),
+			hollowcast.SortedIndex("opens", "Item", "opens"), hollowcast.HashIndex("hashed", "Item", "id")).State()
+	items := hollowcast.TableOf[struct{ ID int }](state, "Item")
+	answer := func(index string, from, to []any) (all string) {
+		for item, err := range items.Range(index, from, to) {
+			equal(t, err == nil || errors.Is(err, hollowcast.ErrInvalid), true)
+			all += fmt.Sprint(item.ID, err)
+		}
+		return all
+	}
+	equal(t, answer("price", []any{"19"}, []any{20}), "1 <nil>")
+	equal(t, answer("price", []any{20}, nil), "")
+	equal(t, answer("day", []any{"2026-03"}, []any{"2026-03-04", 1.5}), "1 <nil>")
+	equal(t, answer("day", []any{"-infinity"}, []any{"infinity"}), "1 <nil>")
+	equal(t, answer("opens", []any{"9:30"}, []any{"24:00:00"}), "1 <nil>")
+	for index, bounds := range map[string][][]any{
+		"price": {{"abc"}, {""}},
+		"day":   {{"2026-13-45"}, {"2026-02-30"}, {"2026-13"}, {"soon"}, {"2026-03-04", "x"}},
+		"opens": {{"25:00:00"}, {"09:61"}},
+	} {
+		for _, bound := range bounds {
+			contains(t, answer(index, bound, nil), "is malformed")
+			contains(t, answer(index, nil, bound), "is malformed")
+			equal(t, panicOf(func() { _ = slices.Collect(state.Index(index).Range(bound, nil)) }), nil)
+		}
+	}
+	contains(t, answer("price", []any{true}, nil), "but got a bool")
+	contains(t, answer("price", nil, []any{1, 2}), "1 fields, but got 2 values")
+	contains(t, answer("hashed", nil, nil), "not declared with SortedIndex")
+	contains(t, answer("typo", nil, nil), "is not declared")
 }

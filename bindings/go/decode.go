@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strconv"
 
+	"hollowcast/internal/exactjson"
 	"hollowcast/internal/jsonfields"
 )
 
@@ -16,6 +17,9 @@ import (
 // Pointers, slices, maps, interfaces and types such as sql.NullInt64 are optional: they become nil or invalid if their
 // field is null, or if the version lacks it. For all other types, a field that the version lacks is an [ErrInvalid]. So
 // is a null, except in a string, which becomes empty. No field keeps the value that the target had before.
+//
+// An integer that a float would round, a number that would become 0 in a float32, and a duration beyond ±292 years are
+// an [ErrInvalid] too. An interface gets an integer as a float64 if that is exact, and otherwise as an int64 or uint64.
 //
 // A [time.Time] or [time.Duration] gets what [Value.Time] or [Value.Duration] returns, if the field has such a logical
 // type. A [time.Time] also reads a plain text with a date, or with a timestamp without a zone, as UTC. A float can get
@@ -55,7 +59,7 @@ func decodeStoredJSON(v Value, target reflect.Value) error {
 	if target.Kind() != reflect.Interface || target.Elem().Kind() != reflect.Pointer {
 		target.SetZero()
 	}
-	return json.Unmarshal(v.Bytes(), target.Addr().Interface())
+	return exactjson.Unmarshal(v.Bytes(), target.Addr().Interface())
 }
 
 // decoderOf lets a slow step decode what it contains. A single number or text needs no filler.
@@ -84,7 +88,7 @@ func orNull(decode decoder) decoder {
 	}
 }
 
-// anyDecoder chooses the Go type as encoding/json does.
+// anyDecoder chooses the Go type as encoding/json does, but rounds no integer.
 func anyDecoder(stored *valueType) decoder {
 	typ := reflect.TypeFor[map[string]any]()
 	if stored.kind == kindList && !stored.isMap("map") {
@@ -102,7 +106,11 @@ func anyDecoder(stored *valueType) decoder {
 			err = decode(v, inner)
 			result = inner.Interface()
 		case kind == kindInt || kind == kindUint:
-			result = v.Float()
+			if v.fitsFloat(float64Digits) {
+				result = v.Float()
+			} else {
+				result = v.Any()
+			}
 		case kind == kindText:
 			result = v.Text()
 		case kind == kindBool || kind == kindFloat && stored.width == 64:

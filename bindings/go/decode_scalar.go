@@ -3,7 +3,9 @@ package hollowcast
 import (
 	"encoding"
 	"encoding/json"
+	"fmt"
 	"math"
+	"math/bits"
 	"reflect"
 	"slices"
 	"strconv"
@@ -34,7 +36,9 @@ func scalarDecoder(stored *valueType, typ reflect.Type) decoder {
 	case stored.kind == kindText && typ == reflect.TypeFor[json.Number]():
 		return decodeNumberText
 	case stored.isNumber() && stored.kind != kindFloat && typ.Kind() == reflect.Float64:
-		return func(v Value, target reflect.Value) error { target.SetFloat(v.Float()); return nil }
+		return integerToFloatDecoder(float64Digits)
+	case stored.isNumber() && stored.kind != kindFloat && typ.Kind() == reflect.Float32:
+		return integerToFloatDecoder(float32Digits)
 	case stored.kind == kindFloat && reflect.Zero(typ).CanFloat():
 		return decodeResizedFloat
 	default:
@@ -60,6 +64,30 @@ func decodeNumberText(v Value, target reflect.Value) error {
 	return nil
 }
 
+// These are the numbers of binary digits that the floats hold.
+const (
+	float32Digits = 24
+	float64Digits = 53
+)
+
+// fitsFloat tells whether a float with so many binary digits holds an integer exactly.
+func (v Value) fitsFloat(digits int) bool {
+	size := v.bits
+	if unused := 64 - v.typ.width; v.typ.kind == kindInt && int64(size<<unused) < 0 {
+		size = -(size << unused)
+	}
+	return bits.Len64(size)-bits.TrailingZeros64(size) <= digits
+}
+
+func integerToFloatDecoder(digits int) decoder {
+	return func(v Value, target reflect.Value) error {
+		if target.SetFloat(v.Float()); !v.fitsFloat(digits) {
+			return &valueError{problem: fmt.Sprintf("has %v, which the type %v would round; use an integer type instead", v, target.Type())}
+		}
+		return nil
+	}
+}
+
 // decodeResizedFloat goes through the digits, so that a Float32 of 0.1 does not become 0.10000000149.
 func decodeResizedFloat(v Value, target reflect.Value) error {
 	if v.typ.width == 64 && roundsLikeItsDigits(v.bits) {
@@ -71,7 +99,17 @@ func decodeResizedFloat(v Value, target reflect.Value) error {
 	if err != nil {
 		return throughJSON(v, target)
 	}
-	target.SetFloat(number)
+	if target.SetFloat(number); number == 0 && v.Float() != 0 {
+		return &valueError{problem: fmt.Sprintf("has %v, which is too small for the type %v; use float64 instead", v, target.Type())}
+	}
+	return nil
+}
+
+func decodeDuration(v Value, target reflect.Value) error {
+	duration, fits := v.duration()
+	if target.SetInt(int64(duration)); !fits {
+		return &valueError{problem: fmt.Sprintf("has a %s of %v, which is too long for time.Duration; use int64 instead", v.typ.label, v)}
+	}
 	return nil
 }
 
@@ -106,7 +144,7 @@ func logicalDecoder(stored *valueType, typ reflect.Type) decoder {
 	case typ == reflect.TypeFor[time.Time]():
 		return decodePlainTime
 	case typ == reflect.TypeFor[time.Duration]() && stored.kind != kindList && (name == "duration" || name == "time"):
-		return func(v Value, target reflect.Value) error { target.SetInt(int64(v.Duration())); return nil }
+		return decodeDuration
 	case typ == reflect.TypeFor[Decimal]() && (stored.kind == kindText || stored.isNumber()):
 		return func(v Value, target reflect.Value) error { target.SetString(v.digits()); return nil }
 	default:

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hollowcast"
+	"hollowcast/internal/exactjson"
 )
 
 type shouted string
@@ -56,11 +57,11 @@ func mixedRecords(t *testing.T) []*hollowcast.Table {
 }
 
 // decodesLikeJSON compares Decode with encoding/json, and tells whether the record fits the target. Only Decode
-// refuses to invent a value, which answers_test.go checks.
+// refuses to invent a value, and an interface keeps a long integer, which answers_test.go checks.
 func decodesLikeJSON(t *testing.T, record hollowcast.Record, text []byte, target func() any) bool {
 	t.Helper()
 	found, expected := target(), target()
-	err, expectedErr := record.Decode(found), json.Unmarshal(text, expected)
+	err, expectedErr := record.Decode(found), exactjson.Unmarshal(text, expected)
 	if errors.Is(err, hollowcast.ErrInvalid) {
 		// An array of another length still gets the first elements, and nothing is written behind it.
 		isArray := strings.Contains(err.Error(), "elements, which do not fit") && expectedErr == nil
@@ -111,7 +112,10 @@ func TestEachFieldDecodesIntoEachTypeLikeJSON(t *testing.T) {
 }
 
 func TestDecodeEmbedsLikeJSON(t *testing.T) {
-	type Left struct{ Small, Wide, ID float64 }
+	type Left struct {
+		Small, Wide float64
+		ID          int64
+	}
 	type right struct {
 		Small int
 		Other float64 `json:"Wide"`

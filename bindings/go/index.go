@@ -3,11 +3,13 @@ package hollowcast
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"iter"
 	"math"
 	"reflect"
 	"runtime"
 	"sort"
+	"strings"
 
 	"hollowcast/internal/xxh3"
 )
@@ -90,10 +92,13 @@ func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 
 // Range iterates over the records of a sorted index from one key up to another one, which is left out, in ascending
 // order. A bound needs only the leading values, and nil is no bound. Without a lower bound, nulls are skipped.
+//
+// A malformed bound finds nothing, and a day that the calendar lacks lies where its digits sort. [TypedTable.Range]
+// returns an error for both, so use that for bounds from a request.
 func (x *Index) Range(from, to []any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		lower, isLowerValid := x.bound(from)
-		upper, isUpperValid := x.bound(to)
+		lower, isLowerValid := x.bound(from, nil)
+		upper, isUpperValid := x.bound(to, nil)
 		if len(from) == 0 {
 			lower.bytes = []byte{1}
 		}
@@ -103,14 +108,44 @@ func (x *Index) Range(from, to []any) iter.Seq[Record] {
 	}
 }
 
+// checkRange returns an error unless Range can answer as it was asked.
+func (x *Index) checkRange(from, to []any) (err error) {
+	if !x.isSorted {
+		return x.lacksOrder()
+	}
+	for _, values := range [...][]any{from, to} {
+		_, ok := x.bound(values, &err)
+		if err != nil {
+			return err
+		}
+		for at, value := range values {
+			text, isText := value.(string)
+			ok = ok && (!isText || isInCalendar(text, x.fields[at]))
+		}
+		if !ok {
+			return &failure{ErrInvalid, fmt.Sprintf("hollowcast: the bound %v is malformed; the index %q needs values of %s",
+				values, x.name, x.fieldTypes())}
+		}
+	}
+	return nil
+}
+
+func (x *Index) fieldTypes() string {
+	types := make([]string, len(x.fields))
+	for at, field := range x.fields {
+		types[at] = field.spelling()
+	}
+	return strings.Join(types, " and ")
+}
+
 // bound returns the pattern of a bound. Among integers, 19.5 is the same bound as 20, whatever values follow it.
-func (x *Index) bound(values []any) (pattern, bool) {
-	whole, ok := x.pattern(nil, values, false, nil)
-	for at := 0; !ok && x != nil && at < len(values); at++ {
+func (x *Index) bound(values []any, problem *error) (pattern, bool) {
+	whole, ok := x.pattern(nil, values, false, problem)
+	for at := 0; !ok && x != nil && at < min(len(values), len(x.fields)); at++ {
 		if typ := x.fields[at]; typ.kind == kindInt || typ.kind == kindUint {
 			value := converted(values[at], typ)
 			if _, isWhole := toInteger(value, typ); !isWhole && !isNull(value) {
-				before, isValid := x.pattern(nil, values[:at], false, nil)
+				before, isValid := x.pattern(nil, values[:at], false, problem)
 				number, isNumber := toUnits(value, typ)
 				key, _, _ := appendFloor(before.bytes, math.Ceil(number), typ)
 				return pattern{key, true}, isValid && isNumber && !math.IsNaN(number)
@@ -123,9 +158,13 @@ func (x *Index) bound(values []any) (pattern, bool) {
 // hasOrder is false for a nil index, and panics for one that is not sorted.
 func (x *Index) hasOrder() bool {
 	if x != nil && !x.isSorted {
-		panic(mistake("the index %q is asked for an order, but is not declared with SortedIndex", x.name))
+		panic(x.lacksOrder())
 	}
 	return x != nil
+}
+
+func (x *Index) lacksOrder() error {
+	return mistake("the index %q is asked for an order, but is not declared with SortedIndex", x.name)
 }
 
 func (x *Index) wrongCount(values int) error {

@@ -60,22 +60,28 @@ func parseClock(text string) (time.Duration, error) {
 	return time.ParseDuration(strings.Replace(strings.Replace(text, ":", "h", 1), ":", "m", 1) + "s")
 }
 
-// Duration returns a duration, or for a time of day the time since midnight. It ends at about ±292 years.
+// Duration returns a duration, or for a time of day the time since midnight. It ends at about ±292 years, and
+// [Record.Decode] returns an error for a longer one.
 func (v Value) Duration() time.Duration {
+	duration, _ := v.duration()
+	return duration
+}
+
+func (v Value) duration() (duration time.Duration, fits bool) {
 	if v.kind() == kindText && strings.HasPrefix(v.typ.label, "time(") {
 		clock, _ := parseClock(v.Text())
-		return clock
+		return clock, true
 	}
 	if v.kind() != kindInt {
-		return 0
+		return 0, true
 	}
 	switch count, unit := time.Duration(v.Int()), durationUnits[v.typ.label]; {
 	case count > math.MaxInt64/max(unit, 1):
-		return math.MaxInt64
+		return math.MaxInt64, false
 	case count < math.MinInt64/max(unit, 1):
-		return math.MinInt64
+		return math.MinInt64, false
 	default:
-		return count * unit
+		return count * unit, true
 	}
 }
 

@@ -28,6 +28,10 @@ func raise(err error, to *error) {
 // hasWrongType takes a value that could not be searched for in a field. It tells whether that is due to its Go type.
 // Otherwise the value is only malformed or out of range, as one from a request may be, and so no record has it.
 func hasWrongType(given any, typ *valueType) bool {
+	if given == nil {
+		return true
+	}
+	// A nil pointer or an invalid sql.NullInt64 has the right type, and converts to nil.
 	given = converted(given, typ)
 	switch given.(type) {
 	case nil, Value:

@@ -159,3 +159,21 @@ func isTimeOrBeginning(text []byte, label string) bool {
 	}
 	return fits
 }
+
+// isInCalendar is false for a date or time, or the beginning of one, whose digits are out of range, such as 2026-13.
+func isInCalendar(text string, typ *valueType) bool {
+	const earliest = "2000-01-01T00:00:00"
+	if !typ.isTime() && !typ.isClock() {
+		return true
+	}
+	text = strings.TrimSuffix(string(respelled([]byte(text), typ)), "Z")
+	if text == "" || text[0]-'0' > 9 || text == "24:00:00" {
+		// Far years and the infinities begin with a sign or a letter.
+		return true
+	} else if typ.isClock() {
+		text = "2000-01-01T" + text
+	}
+	text = strings.TrimSuffix(text, ".")
+	_, err := time.Parse("2006-01-02T15:04:05", text+earliest[min(len(text), len(earliest)):])
+	return err == nil
+}

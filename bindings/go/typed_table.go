@@ -50,6 +50,23 @@ func (t TypedTable[T]) Find(index string, values ...any) iter.Seq2[T, error] {
 	}
 }
 
+// Range is like [Index.Range], and yields each record with the error of [Record.Decode].
+// For a malformed bound, and where an [Index] would panic, it yields only an [ErrInvalid].
+func (t TypedTable[T]) Range(index string, from, to []any) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		err := t.missing()
+		sorted := t.table.index(index, &err)
+		if sorted != nil {
+			err = sorted.checkRange(from, to)
+		}
+		if err != nil {
+			yield(*new(T), err)
+			return
+		}
+		sorted.Range(from, to)(func(record Record) bool { return yield(decoded[T](record)) })
+	}
+}
+
 // All is like [Table.All], and yields each record with the error of [Record.Decode].
 func (t TypedTable[T]) All() iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {

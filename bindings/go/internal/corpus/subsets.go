@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"reflect"
+	"regexp"
 	"slices"
 
 	"hollowcast"
@@ -18,6 +19,8 @@ const subsetsPerScan = 60
 var (
 	random  = rand.New(rand.NewPCG(1, 2))
 	rawJSON = reflect.TypeFor[json.RawMessage]()
+
+	longInteger = regexp.MustCompile(`[^.\d]\d{16}`)
 )
 
 // checkSubsets decodes random records into structs with random subsets of their fields. Each struct must equal what
@@ -95,6 +98,10 @@ func randomType(values []any) reflect.Type {
 	case 0:
 		return rawJSON
 	case 1:
+		// In an interface, encoding/json would round a long integer.
+		if text, _ := json.Marshal(values); longInteger.Match(text) {
+			return rawJSON
+		}
 		return reflect.TypeFor[any]()
 	case 2, 3:
 		return reflect.PointerTo(randomType(values))
