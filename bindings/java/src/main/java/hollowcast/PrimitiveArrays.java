@@ -37,7 +37,7 @@ final class PrimitiveArrays {
             return array;
         }
         for (int at = 0; at < size; at++) {
-            array[at] = ScalarReadings.toFloat(stored.toDouble(Values.element(stored, words, 0, at)));
+            array[at] = Values.toFloat("an element", stored, Values.element(stored, words, 0, at));
         }
         return array;
     }
@@ -49,7 +49,7 @@ final class PrimitiveArrays {
             return array;
         }
         for (int at = 0; at < size; at++) {
-            array[at] = stored.toDouble(Values.element(stored, words, 0, at));
+            array[at] = Values.toDouble("an element", stored, Values.element(stored, words, 0, at));
         }
         return array;
     }

@@ -62,11 +62,13 @@ final class ScalarReadings {
                 : Reading.of(String.class, text -> reading.read(parser.apply(text), null));
     }
 
-    /** Rounds a number, and throws if it would become infinite. */
+    /** Rounds a number, and throws if it would become infinite or zero. */
     static float toFloat(double number) {
         float rounded = (float) number;
         if (Float.isInfinite(rounded) && Double.isFinite(number)) {
             throw new IllegalArgumentException(number + " is too large for a float; read a double");
+        } else if (rounded == 0 && number != 0) {
+            throw new IllegalArgumentException(number + " is too small for a float; read a double");
         }
         return rounded;
     }

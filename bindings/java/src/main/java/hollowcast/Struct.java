@@ -103,7 +103,7 @@ public final class Struct {
         return getLong(field.in(layout));
     }
 
-    /** Reads any number. */
+    /** Reads any number, and throws {@link IllegalArgumentException} for an integer that a double would round. */
     public double getDouble(String field) {
         return getDouble(layout.get(field));
     }
@@ -254,7 +254,7 @@ public final class Struct {
     }
 
     private double getDouble(Slot slot) {
-        return slot.type().toDouble(number(slot, slot.type().isNumber(), double.class));
+        return Values.toDouble(slot, slot.type(), number(slot, slot.type().isNumber(), double.class));
     }
 
     private long number(Slot slot, boolean fits, Class<?> wanted) {

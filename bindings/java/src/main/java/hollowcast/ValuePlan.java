@@ -51,7 +51,7 @@ record ValuePlan(Step step, Slot slot, ValueType type, Reading reading, ValuePla
         } else if (step == Step.INT) {
             return reading.finish(Values.toInt(slot, type, bits), graph);
         } else if (step == Step.DOUBLE) {
-            return reading.finish(type.toDouble(bits), graph);
+            return reading.finish(Values.toDouble(slot, type, bits), graph);
         } else if (step == Step.BOOLEAN) {
             return reading.finish(bits != 0, graph);
         }

@@ -25,6 +25,9 @@ final class Values {
     static final int COMPOSITE_LIST = 7;
     /** Marks a list of texts, bytes or lists. */
     static final int POINTER_LIST = 6;
+    /** The number of binary digits that a float holds. */
+    private static final int FLOAT_DIGITS = 24;
+    private static final int DOUBLE_DIGITS = 53;
 
     private Values() { }
 
@@ -116,11 +119,11 @@ final class Values {
         } else if (wanted == BigInteger.class) {
             return type.toBigInteger(stored);
         } else if (wanted == Float.class) {
-            return (float) type.toDouble(stored);
+            return toFloat(slot, type, stored);
         } else if (wanted == BigDecimal.class && Double.isFinite(type.toDouble(stored))) {
             return new BigDecimal(digits(type, stored));
         }
-        return type.toDouble(stored);
+        return toDouble(slot, type, stored);
     }
 
     static int toInt(Slot slot, ValueType type, long bits) {
@@ -129,6 +132,30 @@ final class Values {
             throw new ArithmeticException(slot + " is " + digits(type, bits) + ", which is too large for an int");
         }
         return (int) number;
+    }
+
+    /** Throws if an integer would be rounded. The subject names the value in the message. */
+    static double toDouble(Object subject, ValueType type, long bits) {
+        if (type.kind() != Kind.FLOAT) {
+            checkDigits(subject, type, bits, DOUBLE_DIGITS);
+        }
+        return type.toDouble(bits);
+    }
+
+    /** Like {@link #toDouble}. It rounds a Float64, but throws if that would become infinite or zero. */
+    static float toFloat(Object subject, ValueType type, long bits) {
+        if (type.kind() != Kind.FLOAT) {
+            checkDigits(subject, type, bits, FLOAT_DIGITS);
+        }
+        return ScalarReadings.toFloat(type.toDouble(bits));
+    }
+
+    private static void checkDigits(Object subject, ValueType type, long bits, int digits) {
+        long size = type.kind() == Kind.INT ? Math.abs(type.toLong(bits)) : bits;
+        if (Long.SIZE - Long.numberOfLeadingZeros(size) - Long.numberOfTrailingZeros(size) > digits) {
+            throw new IllegalArgumentException(subject + " is " + digits(type, bits) + ", which a "
+                    + (digits == FLOAT_DIGITS ? "float" : "double") + " would round; read it as an integer");
+        }
     }
 
     private static String digits(ValueType type, long bits) {

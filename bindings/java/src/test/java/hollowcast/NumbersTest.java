@@ -57,6 +57,35 @@ class NumbersTest extends Fixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    void aFloatRoundsNoIntegerAndLosesNoNumber(boolean isPacked) throws Exception {
+        record Wide(double serial) { }
+        record Boxed(Optional<Double> serial) { }
+        record Listed(List<Double> serials) { }
+        record WideArray(double[] serials) { }
+        record Narrow(float count) { }
+        record NarrowArray(float[] counts) { }
+        record Tiny(float weight) { }
+
+        String row = "{'id':%d,'serial':%s,'serials':[1,%2$s],'count':%s,'counts':[0,%3$s],'weight':%s}";
+        publishRows("serial @1 :Int64; serials @2 :List(Int64); count @3 :Int32; counts @4 :List(Int32);"
+                + " weight @5 :Float64;", Stream.of(row.formatted(1, Long.MIN_VALUE, -16777218, "0"),
+                row.formatted(2, "-9007199254740993", 16777217, "1e-300")), "--packed");
+        State state = open(isPacked, builder -> builder).state();
+        for (Class<?> type : List.of(Wide.class, Boxed.class, Listed.class, WideArray.class)) {
+            rejects("-9007199254740993, which a double would round", () -> state.table("Row", type).get(2));
+        }
+        for (Class<?> type : List.of(Narrow.class, NarrowArray.class)) {
+            rejects("16777217, which a float would round", () -> state.table("Row", type).get(2));
+        }
+        rejects("serial is -9007199254740993", () -> state.table("Row").get(2).getDouble("serial"));
+        rejects("1.0E-300 is too small for a float", () -> state.table("Row", Tiny.class).get(2));
+        assertEquals(-0x1p63, state.table("Row", Wide.class).get(1).serial);
+        assertArrayEquals(new float[] {0, -16777218f}, state.table("Row", NarrowArray.class).get(1).counts);
+        assertEquals(0f, state.table("Row", Tiny.class).get(1).weight);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void listsFillArraysOfEachPrimitive(boolean isPacked) throws Exception {
         record Same(float[] f32, double[] f64, long[] i64, int[] i32, short[] i16, boolean[] flags, float[][] grid) { }
         record Other(double[] f32, float[] f64, int[] i64, short[] i32, long[] i16, int[] u8) { }
