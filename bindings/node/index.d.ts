@@ -193,6 +193,7 @@ export function open(url: string | URL, options?: Options): Promise<Consumer>;
  * As `JSON.stringify`, but spells values as `hollowcast export` does: a bigint as a number with all its digits, bytes in
  * base64, a date without a time, and `NaN` and the infinities as texts. It also takes tables, iterators, sets and maps, and
  * gives an error its message. A duration stays a number of milliseconds, and a `Float32` has the digits of a number.
+ * To publish a record again, use {@link Table.stringify}.
  */
 export function stringify(value: unknown): string;
 
@@ -337,6 +338,8 @@ export class Table<R = Fields, K = Key> implements Iterable<R> {
   readonly part: { readonly index: number; readonly count: number } | undefined;
   /** Tells to which of `count` parts a key belongs in this version. The default is the count of {@link part}. */
   partOf(key: K, count?: number): number;
+  /** Writes a record, or a changed copy of one, for `hollowcast publish`. Each duration gets the unit of its field. */
+  stringify(record: object): string;
   /**
    * Returns this table with records that have only these top-level fields. The others are neither unpacked nor
    * converted, so lookups and scans are much faster. A state remembers the last 64 selections of each table, so you

@@ -78,3 +78,15 @@ test("stringify takes other values, and the status", async (t) => {
   assert.match(error.message, /accept returned false/);
   assert.deepEqual(JSON.parse(JSON.stringify(consumer.status())).error, { code: "INVALID" });
 });
+
+test("a table writes durations in the units of their fields", async (t) => {
+  const fields = `id @0 :Int8; took @1 :Int64 $H.logical("duration(s)"); laps @2 :List(Int64) $H.logical("duration(us)");
+    box :group { wait @3 :Int64 $H.logical("duration(ns)"); } byName @4 :List(Entry) $H.logical("map");
+    steps @5 :List(Entry); struct Entry { key @0 :Text; value @1 :Int64 $H.logical("duration(s)"); }`;
+  const line = '{"id":1,"took":30,"laps":[1,1500],"box":{"wait":7},"byName":{"a":2},"steps":[{"key":"b","value":3}]}';
+  const { rows } = await tableOf(t, fields, [line]);
+  assert.equal(rows.get(1).took, 30_000);
+  assert.equal(rows.stringify(rows.get(1)), line);
+  const changed = { ...rows.select("id").get(1), took: 60_000, laps: null, byName: new Map([["c", 1000]]), added: 5 };
+  assert.equal(rows.stringify(changed), '{"id":1,"took":60,"laps":null,"byName":{"c":1},"added":5}');
+});
