@@ -102,7 +102,7 @@ func TestLookupsDoNotAllocate(t *testing.T) {
 
 func TestImpossibleKeysAndUnknownNamesFindNothing(t *testing.T) {
 	state := movies(t).Open(hollowcast.HashIndex("by_genre", "Movie", "genres")).State()
-	for _, key := range [][]any{{"one"}, {1.5}, {nil}, {uint64(1<<63 + 1)}, {hollowcast.Value{}}} {
+	for _, key := range [][]any{{"one"}, {1.5}, {(*int)(nil)}, {uint64(1<<63 + 1)}, {hollowcast.Value{}}} {
 		if _, ok := state.Table("Movie").Get(key...); ok {
 			t.Errorf("%v finds a record", key)
 		}
