@@ -23,6 +23,16 @@ fn without_a_key_the_fields_show_the_header() {
     is_unchanged(publish(&sandbox, "2.csv", titled, &["--allow-missing"]));
 }
 
+#[test]
+fn a_table_above_a_wider_one_is_no_title() {
+    for content in ["id,v\n1,a\nid,v,w,x\n2,b,c,d\n", "id,v,w\n1,a,b\n2,a,b\nid;v;w;x\n3;c;x;y\n"] {
+        first("1.csv", content, &[]).1.fails(3, &["1.csv:2", "may be a record"]);
+    }
+    let joined = format!("{CLEAN}id;name;stock;shop\nC1;Assam;3;Leeds\n");
+    publish(&dataset(CLEAN), "2.csv", joined, &[]).fails(3, &["2.csv:2", "may be a record"]);
+    reads(&format!("ID\n\n{CLEAN}"), &[], RECORDS, &["the header is in line 3"]);
+}
+
 mod busy {
     use super::*;
 

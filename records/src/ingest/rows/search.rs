@@ -19,9 +19,16 @@ pub(in crate::ingest) struct Candidate {
     title: Option<String>,
     /// The line of a row above it that may belong to the table.
     rival: Option<u64>,
+    /// The line of the first row that would be a record if this is the header.
+    record: Option<u64>,
 }
 
 impl Candidate {
+    /// Returns the line of a record that would be lost if the header were in `line`.
+    fn record_above(&self, line: u64) -> Option<u64> {
+        self.record.filter(|record| self.rank.1 && *record < line)
+    }
+
     /// Returns the title to skip. Fails if a row above the header may be a record.
     pub(in crate::ingest) fn title(&self, source: &Source) -> Result<Option<String>, InputError> {
         let Some(rival) = self.rival else { return Ok(self.title.clone()) };
@@ -47,9 +54,11 @@ pub(in crate::ingest) fn find_header(
         return None;
     }
     let text = String::from_utf8_lossy(text);
-    let found = dialects.filter_map(|dialect| best_row(source, &wanted, &text, dialect));
+    let found: Vec<_> = dialects.filter_map(|dialect| best_row(source, &wanted, &text, dialect)).collect();
     let rank = |it: &Candidate| (it.rank, std::cmp::Reverse(it.line), it.delimiter.is_some());
-    found.reduce(|best, next| if rank(&next) > rank(&best) { next } else { best })
+    let best = found.iter().reduce(|best, next| if rank(next) > rank(best) { next } else { best })?;
+    let rival = best.rival.or_else(|| found.iter().find_map(|it| it.record_above(best.line)));
+    Some(Candidate { rival, title: best.title.clone(), ..*best })
 }
 
 fn best_row(source: &Source, wanted: &[&String], text: &str, dialect: Dialect) -> Option<Candidate> {
@@ -64,6 +73,9 @@ fn best_row(source: &Source, wanted: &[&String], text: &str, dialect: Dialect) -
         let Some(line) = rows.advance() else { break };
         let values = || rows.cells.iter().filter(|cell| !cell.is_blank());
         let count = values().count();
+        if let Some(best) = best.as_mut().filter(|it| count > 0 && rows.cells.len() >= it.rank.2) {
+            best.record = best.record.or(Some(line));
+        }
         if wanted.iter().all(|field| values().any(|cell| fills(cell, field))) {
             let known = values().filter(|cell| source.expected().similar(&cell.text).is_some()).count();
             // pandas writes no name above its index.
@@ -71,14 +83,18 @@ fn best_row(source: &Source, wanted: &[&String], text: &str, dialect: Dialect) -
             let rank = (known, !values().any(|cell| is_number(&cell.text)), width);
             // A row such as `id,4711` below a title describes the report.
             let may_be_header = rank.1 || known > 1 || title.is_none();
-            if may_be_header && best.as_ref().is_none_or(|best| rank > best.rank) {
-                let other_header = best.filter(|it| it.rank.1 && 2 * it.rank.2 > width).map(|it| it.line);
-                let rival = other_header.or((above.0 + 1 == line && 2 * above.1 > width).then_some(above.0));
-                let delimiter = (rows.cells.len() > 1).then_some(dialect.delimiter);
-                best = Some(Candidate { line, delimiter, rank, title: title.clone(), rival });
-            }
             let has_all_fields = known > 1 && known == source.expected().field_names().count();
-            if title.is_none() && (has_all_fields || source.table().options.skip_lines > 0) {
+            let is_final = title.is_none() && (has_all_fields || source.table().options.skip_lines > 0);
+            if may_be_header && best.as_ref().is_none_or(|best| rank > best.rank) {
+                let lost = best.as_ref().and_then(|it| it.record_above(line));
+                let other_header = best.filter(|it| it.rank.1 && 2 * it.rank.2 > width).map(|it| it.line);
+                let rival =
+                    other_header.or(lost).or((above.0 + 1 == line && 2 * above.1 > width).then_some(above.0));
+                let delimiter = (rows.cells.len() > 1).then_some(dialect.delimiter);
+                let record = is_final.then_some(rows.last_line() + 1);
+                best = Some(Candidate { line, delimiter, rank, title: title.clone(), rival, record });
+            }
+            if is_final {
                 break;
             }
         }
