@@ -36,7 +36,7 @@ pub(super) struct TypeOmissions {
     included: BTreeSet<String>,
     /// The words for null that replace the remembered ones.
     nulls: Option<BTreeSet<String>>,
-    /// The spellings of the columns, as `COLUMN=SPELLING`.
+    /// All spellings that the columns have had, as `COLUMN=SPELLING`.
     pub(super) spellings: BTreeSet<String>,
 }
 
@@ -68,12 +68,6 @@ impl TypeOmissions {
 
     pub(super) fn contains(&self, column: &str) -> bool {
         self.columns.contains(column)
-    }
-
-    fn respell(&mut self, column: &str, spelling: &str) {
-        let prefix = format!("{column}=");
-        self.spellings.retain(|known| !known.starts_with(&prefix));
-        self.spellings.insert(prefix + spelling);
     }
 
     /// Refuses a part that loses an omitted column and gains another, which may be the same under a new name.
@@ -241,7 +235,9 @@ impl TypeInput {
     pub(super) fn recall_spellings(&mut self, options: &InputOptions, remembered: &Omissions) {
         self.omissions.spellings = remembered.spellings.get(&self.name).cloned().unwrap_or_default();
         for given in options.columns.iter().filter(|given| given.is_for(&self.name)) {
-            given.pattern.iter().for_each(|pattern| self.omissions.respell(&given.column, &pattern.written));
+            self.omissions
+                .spellings
+                .extend(given.pattern.iter().map(|it| format!("{}={}", given.column, it.written)));
         }
         if options.nulls.is_empty() {
             let nulls: Vec<_> = remembered.nulls.get(&self.name).into_iter().flatten().cloned().collect();
@@ -281,9 +277,7 @@ impl TypeInput {
 
     /// Notes which omitted columns and which spellings the inspected files have.
     pub(super) fn settle_omissions(&mut self, content: Content) {
-        for (column, spelling) in self.spellings.get().into_iter().flatten() {
-            self.omissions.respell(column, spelling);
-        }
+        self.omissions.spellings.extend(self.spellings.get().into_iter().flatten().cloned());
         let seen = self.sources.iter().flat_map(seen_in).filter(|column| self.omissions.contains(column));
         self.omissions.seen = seen.map(str::to_owned).collect();
         let has_columns = self.records.get().is_some_and(|records| !records.members().is_empty());

@@ -1,6 +1,6 @@
 //! The input files, grouped by type.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
@@ -46,8 +46,8 @@ pub(super) struct TypeInput {
     is_one_of_several: bool,
     /// The numbers in JSON that a float would round, once the files were inspected.
     pub(super) long_numbers: OnceLock<LongNumbers>,
-    /// The spellings of numbers and dates that the inspected tables have, by their columns.
-    pub(super) spellings: OnceLock<BTreeMap<String, String>>,
+    /// The spellings of numbers and dates that the inspected tables have, as `COLUMN=SPELLING`.
+    pub(super) spellings: OnceLock<BTreeSet<String>>,
     /// The records, if the inspection of the files could compare them with the stored ones.
     pub(super) restatement: OnceLock<Restatement>,
     /// Receives the notes that only the new version shows.

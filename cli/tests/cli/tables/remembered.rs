@@ -37,3 +37,19 @@ fn the_sample_keeps_its_spellings() {
     publish(&sandbox, "2.csv", "id;name;price;day\n1;-;2.500;2/1/2026\n", &[]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'name':null,'price':2500.0,'day':'2026-02-01'}");
 }
+
+#[test]
+fn after_files_with_both_readings_an_ambiguous_one_is_refused() {
+    for (cells, option, value) in [
+        ([";1,50", ";1.25", ";1.250"], "--decimal-comma", "1250.0"),
+        ([",1.25", ",\"1,50\"", ",1.250"], "--thousands", "1.25"),
+        ([";1/15/2026", ";13/2/2026", ";2/1/2026"], "--column=a=date(%m/%d/%Y)", "'2026-02-01'"),
+    ] {
+        let [one, other, ambiguous] = cells.map(|cell| format!("id{}a\n1{cell}\n", &cell[..1]));
+        let sandbox = dataset(&one);
+        publish(&sandbox, "2.csv", other, &[]).succeeds();
+        publish(&sandbox, "3.csv", &ambiguous, &[]).fails(3, &["3.csv:2: field a", "one reading"]);
+        publish(&sandbox, "3.csv", &ambiguous, &[option]).succeeds();
+        assert_eq!(records(&sandbox), format!("{{'id':1,'a':{value}}}"));
+    }
+}

@@ -1,6 +1,6 @@
 //! Tells the user what was done to a table, and which cell an error of inference is about.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeSet, HashSet};
 
 use hollowcast::Error;
 use hollowcast::advice::Message;
@@ -19,8 +19,8 @@ use crate::ingest::values::long_numbers::LongNumbers;
 #[derive(Debug, Default)]
 pub(crate) struct Remarks {
     notes: Vec<Message>,
-    /// The spellings that the dataset is to remember, by their columns. The decimal mark has the empty name.
-    pub(crate) spellings: BTreeMap<String, String>,
+    /// The spellings that the dataset is to remember, as `COLUMN=SPELLING`. The decimal mark has the empty name.
+    pub(crate) spellings: BTreeSet<String>,
     /// The subjects of the notes. Many files of one kind get each note once.
     subjects: HashSet<(&'static str, String)>,
     misfits: Vec<Misfit>,

@@ -1,6 +1,6 @@
 //! Chooses the one reading that fits all cells of a column, or refuses the table with the option that settles it.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeSet, HashMap};
 
 use hollowcast::advice::{Advice, Message};
 
@@ -23,11 +23,11 @@ pub(super) struct Cells<'c> {
 
 /// Returns the readings of the columns that do not have the plain spelling, and adds what the dataset is to remember to `spellings`.
 ///
-/// A column with two readings gets the one that the other columns prove, or else the one that the dataset remembers.
+/// A column with two readings gets the one that the other columns prove, or else the only one that earlier files had.
 pub(super) fn choose_readings(
     table: Table<'_>,
     all: &[Cells<'_>],
-    spellings: &mut BTreeMap<String, String>,
+    spellings: &mut BTreeSet<String>,
 ) -> Result<HashMap<String, Reading>, InputError> {
     let (expected, dialect) = (table.source.expected(), table.header.dialect);
     let numbers: Vec<_> = all.iter().filter(|cells| cells.has_numbers()).collect();
@@ -43,22 +43,25 @@ pub(super) fn choose_readings(
         format!("{}{}", if mark == Mark::Point { '.' } else { ',' }, char::from(dialect.delimiter.byte()))
     };
     let mark = Mark::given(&table.source.table().options).or(proven);
-    let remembered =
-        [Mark::Point, Mark::Comma].into_iter().find(|mark| expected.remembers("", &spelling(*mark)));
-    let is_usual =
-        |mark: &Mark| *mark == Mark::Point && dialect.delimiter == Delimiter::COMMA && remembered.is_none();
-    spellings.extend(mark.filter(|mark| !is_usual(mark)).map(|mark| (String::new(), spelling(mark))));
+    let mut remembered = vec![Mark::Point, Mark::Comma];
+    remembered.retain(|mark| expected.remembers("", &spelling(*mark)));
+    // The usual point between commas is only written down when a later file departs from it.
+    let is_usual = dialect.delimiter == Delimiter::COMMA && remembered.is_empty();
+    if let Some(mark) = mark.filter(|mark| !is_usual || *mark == Mark::Comma) {
+        let earlier = (is_usual && table.stored.is_some()).then_some(Mark::Point);
+        spellings.extend(earlier.into_iter().chain([mark]).map(|mark| format!("={}", spelling(mark))));
+    }
     let mut readings = HashMap::new();
     for cells in numbers {
         readings.extend(
-            cells.mark(mark.or(remembered))?.map(|mark| (cells.column.name.clone(), Reading::Numbers(mark))),
+            cells.mark(mark, &remembered)?.map(|mark| (cells.column.name.clone(), Reading::Numbers(mark))),
         );
     }
     let dates: Vec<_> = all.iter().filter(|cells| cells.has_spelled_dates()).collect();
     let proven: Vec<_> = dates.iter().filter_map(|cells| cells.only_pattern()).collect();
     for cells in dates {
         let pattern = cells.pattern(&proven)?;
-        spellings.insert(cells.column.name.clone(), pattern.to_owned());
+        spellings.insert(format!("{}={pattern}", cells.column.name));
         readings.insert(cells.column.name.clone(), Reading::Dates(pattern));
     }
     Ok(readings)
@@ -140,8 +143,9 @@ impl<'c> Cells<'c> {
             && self.seen.spelled < self.seen.shape.integer.count
     }
 
-    /// Returns the decimal mark of a column of numbers, unless they have the plain spelling. `usual` is that of the file.
-    fn mark(self, usual: Option<Mark>) -> Result<Option<Mark>, InputError> {
+    /// Returns the decimal mark of a column of numbers, unless they have the plain spelling. `known` is that of the file.
+    fn mark(self, known: Option<Mark>, remembered: &[Mark]) -> Result<Option<Mark>, InputError> {
+        let usual = known.or(remembered.first().copied().filter(|_| remembered.len() == 1));
         let (dialect, given) = (self.table.header.dialect, Mark::given(&self.table.source.table().options));
         let or_text = |advice: &str| match self.column.kind {
             None => Message::new(format!("{advice}; ")) + self.as_text(),
@@ -170,7 +174,7 @@ impl<'c> Cells<'c> {
                 let has_point = !cell.text.contains(',') || self.column.kind.is_some_and(Kind::is_integer);
                 let is_between_commas = dialect.delimiter == Delimiter::COMMA && !dialect.is_sheet;
                 usual
-                    .or((is_between_commas && has_point).then_some(Mark::Point))
+                    .or((is_between_commas && has_point && remembered.is_empty()).then_some(Mark::Point))
                     .ok_or_else(|| self.two_numbers(cell))?
             }
             _ => Mark::Point,
@@ -229,8 +233,9 @@ impl<'c> Cells<'c> {
         }
         let mut fitting = seen.patterns.iter().filter(|pattern| proven.contains(pattern));
         let of_others = fitting.next().filter(|_| fitting.next().is_none());
-        let remembered = || seen.patterns.iter().find(|pattern| expected.remembers(&column.name, pattern));
-        self.only_pattern().or(of_others).or_else(remembered).ok_or_else(|| {
+        let mut earlier = seen.patterns.iter().filter(|pattern| expected.remembers(&column.name, pattern));
+        let remembered = earlier.next().filter(|_| earlier.next().is_none());
+        self.only_pattern().or(of_others).or(remembered).ok_or_else(|| {
             let readings = seen.patterns.iter().filter_map(|pattern| {
                 let condition = Message::new(format!("if it is {}, ", read_date(&date.text, pattern)?));
                 Some(condition + self.typed(&format!("date({pattern})")))
