@@ -53,3 +53,13 @@ fn after_files_with_both_readings_an_ambiguous_one_is_refused() {
         assert_eq!(records(&sandbox), format!("{{'id':1,'a':{value}}}"));
     }
 }
+
+#[test]
+fn quotes_do_not_prove_a_decimal_point() {
+    let (sandbox, quoted) = (dataset("id;a\n1;1,50\n"), "id;a\n1;\"1.250\"\n");
+    publish(&sandbox, "2.csv", quoted, &[]).fails(3, &["2.csv:2: field a", "--decimal-comma", "--thousands"]);
+    publish(&sandbox, "2.csv", quoted, &["--decimal-comma"]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1,'a':1250.0}");
+    publish(&sandbox, "3.csv", "id;a\n1;1.350\n", &[]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1,'a':1350.0}");
+}

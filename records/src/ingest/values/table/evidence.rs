@@ -45,6 +45,8 @@ pub(super) enum Sort {
     Comma,
     /// A number that has another value with each mark, such as `1.340`.
     Either,
+    /// Such a number in needless quotes, which is how `export` marks a decimal point.
+    Marked,
     /// A number that has more than digits.
     Fraction,
     /// A number whose digits a float would change.
@@ -212,11 +214,12 @@ impl Seen {
             return;
         }
         if self.first(Sort::Point).is_none() {
-            self.keep(
-                if may_be_grouped(text) && !table.is_exact(cell) { Sort::Either } else { Sort::Point },
-                line,
-                text,
-            );
+            let sort = match may_be_grouped(text) {
+                true if table.is_exact(cell) => Sort::Marked,
+                true => Sort::Either,
+                false => Sort::Point,
+            };
+            self.keep(sort, line, text);
         }
         if matches!(expected, None | Some(Kind::Float))
             && (is_too_precise(text) || self.digit_check.changes(text))

@@ -177,7 +177,13 @@ impl<'c> Cells<'c> {
                     .or((is_between_commas && has_point && remembered.is_empty()).then_some(Mark::Point))
                     .ok_or_else(|| self.two_numbers(cell))?
             }
-            _ => Mark::Point,
+            // The quotes may be those of `export`, or those of a program that writes decimal commas.
+            _ => match self.seen.first(Sort::Marked).filter(|_| self.seen.first(Sort::Point).is_none()) {
+                Some(cell) if known.map_or(remembered.contains(&Mark::Comma), |it| it == Mark::Comma) => {
+                    given.ok_or_else(|| self.two_numbers(cell))?
+                }
+                _ => Mark::Point,
+            },
         };
         let is_plain = mark == Mark::Point && self.seen.spelled == 0 && self.first(&[Sort::Null]).is_none();
         Ok((!is_plain).then_some(mark))
