@@ -58,7 +58,8 @@ impl TypeInput {
             return Some(Message::new("; for times after 24:00, ") + advice);
         }
         let word = format!("{}={text}", field.column);
-        let advice = if source.is_json() { Advice::JsonNull(word) } else { Advice::NullWord(word) };
+        let advice =
+            if source.is_json() { Message::from(Advice::JsonNull(word)) } else { source.one_more_null(word) };
         let is_null = text.is_empty() || text.starts_with("0000-00-00") || is_null_word(&text);
         is_null.then(|| Message::new("; if it stands for no value, ") + advice)
     }

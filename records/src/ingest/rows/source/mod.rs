@@ -9,6 +9,8 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
+use hollowcast::advice::{Advice, Message};
+
 use super::folders::Origin;
 use super::{CachedChunks, Decided, Expected, Fill, Sheet, TableSettings};
 use crate::ingest::bytes::{Delimiter, Duplicates, Encoding, Fault, Format, InputError, Member, TextOptions};
@@ -146,6 +148,12 @@ impl Source {
     /// Whether the path of the file gives a column its value, as in `country=DE`.
     pub(in crate::ingest) fn has_in_path(&self, column: &str) -> bool {
         self.origin.partition.iter().any(|it| it.name == column)
+    }
+
+    /// Advises one more word for null. The option replaces the remembered words, so the advice repeats them.
+    pub(crate) fn one_more_null(&self, word: String) -> Message {
+        let earlier = self.nulls().iter().filter(|it| !it.is_empty()).cloned().map(Advice::NullWord);
+        earlier.fold(Message::from(Advice::NullWord(word)), |all, next| all + " and " + next)
     }
 
     pub(crate) fn nulls(&self) -> &[String] {

@@ -94,7 +94,7 @@ impl<'c> Cells<'c> {
             true => "correct the cell".into(),
             false => {
                 Message::new("if it stands for no value, ")
-                    + Advice::NullWord(format!("{}={}", self.column.name, cell.text))
+                    + self.table.source.one_more_null(format!("{}={}", self.column.name, cell.text))
             }
         }
     }
