@@ -96,3 +96,11 @@ fn a_key_of_whole_floats_names_the_type_for_them() {
     first("1.csv", "id\n4.0\n", &[]).1.fails(3, &["--column id=Int64"]);
     reads("id\n4.0\n", &["--column=id=Int64"], "{'id':4}", &[]);
 }
+
+#[test]
+fn an_exponent_hides_no_code_and_no_rounding_to_zero() {
+    first("1.csv", "id,a\n1,7\n2,12e3\n", &[]).1.fails(3, &["\"12e3\"", "--column a=Text"]);
+    first("1.csv", "id,a\n1,1e-400\n", &[]).1.fails(3, &["1e-400", "--column a=decimal"]);
+    first("1.jsonl", r#"{"id":1,"a":1e-400}"#, &[]).1.fails(3, &["1e-400", "--column a=decimal"]);
+    first("1.csv", "id,a\n1,1e22\n2,5e-324\n3,0e-400\n", &[]).1.succeeds();
+}

@@ -8,12 +8,12 @@ pub(in crate::ingest) fn is_error_cell(cell: &str) -> bool {
     cell.strip_prefix('#').is_some_and(|rest| ERRORS.split(' ').any(|error| error == rest))
 }
 
-/// Whether a text such as `12E3` is a number, but in a spelling that no program writes.
+/// Whether a text such as `12E3` is a number, but in a spelling that no program writes. Programs do write `1e22`.
 #[inline]
 pub(in crate::ingest) fn is_code(text: &str) -> bool {
     let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-    matches!(&text.as_bytes()[digits..], [b'E', exponent @ ..]
-        if digits > 0 && !exponent.is_empty() && exponent.iter().all(u8::is_ascii_digit))
+    matches!(&text.as_bytes()[digits..], [letter @ (b'E' | b'e'), exponent @ ..]
+        if digits > usize::from(*letter == b'e') && !exponent.is_empty() && exponent.iter().all(u8::is_ascii_digit))
 }
 
 /// Whether a cell is a number of 12 to 22 digits as spreadsheets shorten it: `4.00638E+12`, or `4,00638E+12`.

@@ -206,13 +206,14 @@ fn without_groups(whole: &str, marks: &[char]) -> Option<String> {
     is_grouped.then(|| whole.replace(marks, ""))
 }
 
-/// Whether a `Float64` would round a number to fewer digits.
+/// Whether a `Float64` would round a number to fewer digits, or to zero.
 #[inline]
 pub(in crate::ingest) fn is_too_precise(number: &str) -> bool {
-    number.len() > FLOAT_DIGITS + 1 && {
-        let digits = number.split(['e', 'E']).next().unwrap_or(number).trim_matches(['-', '0', '.']);
-        digits.bytes().filter(u8::is_ascii_digit).count() > FLOAT_DIGITS
-    }
+    let digits = || number.split(['e', 'E']).next().unwrap_or(number).trim_matches(['-', '0', '.']);
+    let rest = number.trim_end_matches(|it: char| it.is_ascii_digit());
+    let may_vanish = rest.ends_with('-') && number.len() > rest.len() + 2;
+    number.len() > FLOAT_DIGITS + 1 && digits().bytes().filter(u8::is_ascii_digit).count() > FLOAT_DIGITS
+        || may_vanish && !digits().is_empty() && number.parse::<f64>().is_ok_and(|float| float == 0.0)
 }
 
 /// Whether a text is a number for people: with a currency, a per cent sign or a remark, or with the minus of accountants.
