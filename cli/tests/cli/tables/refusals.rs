@@ -49,6 +49,20 @@ fn a_document_with_records_inside_is_one_record_only_on_request() {
     assert_eq!(publish(&sandbox, "2.json", content, &[]).succeeds().stderr, "");
 }
 
+#[test]
+fn the_advice_on_the_last_rows_fits_them() {
+    for content in ["id,n\nA,1.5\nTotal,1.5\nVAT,0.3\n", "id,n,m\nA,1.5,x\nTotal,1.5,\nVAT included,,\n"] {
+        first("1.csv", content, &[]).1.fails(3, &["1.csv:3", "\"Total\"", "--skip-footer 2"]);
+        assert_eq!(records(&first("1.csv", content, &["--skip-footer=2"]).0).matches("'id'").count(), 1);
+    }
+    let without_key = first("1.csv", "id,name,n\nA,x,3.5\n,,3.5\n", &[]).1;
+    without_key.fails(3, &["--skip-footer 1"]);
+    assert!(!without_key.stderr.contains("--all-rows"), "{without_key:?}");
+    first("1.csv", "id,v\n1,a\n2,b\n3,c,x\n4,d,y\n", &[])
+        .1
+        .fails(3, &["1.csv:4", "correct the row or the header; if"]);
+}
+
 mod busy {
     use super::super::NEW;
     use super::*;

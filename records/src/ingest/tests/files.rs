@@ -49,7 +49,7 @@ fn invalid_rows_are_refused_with_their_line() {
         (
             "a,b\n\"x\ny\",2\n1,2,3\n",
             "file:4: field (record): expected 2 cells, one for each column, found 3 in \"1,2,3\": \
-             if a footer begins here, pass --skip-footer 1",
+             correct the row or the header; if a footer begins here, pass --skip-footer 1",
         ),
         (
             "a,b\n1,\"x\"y\n",

@@ -16,6 +16,9 @@ const SUMS: [&str; 10] =
 /// The largest number of lines that are advised as a footer.
 const FOOTER_LINES: u64 = 30;
 
+/// The number of rows, such as taxes and notes, that may follow a total.
+pub(super) const BELOW_TOTAL: usize = 3;
+
 /// A table, with what the dataset has of its type.
 #[derive(Clone, Copy)]
 pub(super) struct Table<'t> {
@@ -33,7 +36,7 @@ pub(super) struct StrayRows {
     text: Option<Sample>,
     /// The first row that begins like a comment.
     comment: Option<Sample>,
-    /// The last row, if it is labelled as a sum.
+    /// One of the last rows, if it is labelled as a sum.
     sum: Option<Sample>,
     /// The first row of a change whose key is only stored with its spaces.
     padded: Option<Sample>,
@@ -83,13 +86,16 @@ impl StrayRows {
         }
     }
 
-    /// Looks at the last row of a chunk.
-    pub(super) fn end(&mut self, table: Table<'_>, (line, written): (u64, &str)) {
-        let cells = cells_of(written, table.header.dialect);
-        let label =
-            cells.iter().find(|cell| !cell.is_blank()).filter(|it| is_sum(&it.text) && !table.is_marked(it));
-        let label = label.filter(|_| table.header.width() > 1 && !table.has_key(&cells));
-        self.sum = label.map(|label| Sample::new(line, &label.text));
+    /// Looks at the last rows of a chunk, with their lines.
+    pub(super) fn end(&mut self, table: Table<'_>, last: &[(u64, &str)]) {
+        let labelled = |(line, written): (u64, &str), is_label: fn(&str) -> bool| {
+            let cells = cells_of(written, table.header.dialect);
+            let label = label_of(&cells).filter(|it| is_label(&it.text) && !table.is_marked(it));
+            let label = label.filter(|_| table.header.width() > 1 && !table.has_key(&cells));
+            label.map(|label| Sample::new(line, &label.text))
+        };
+        let total = last.iter().find_map(|row| labelled(*row, is_total));
+        self.sum = total.or_else(|| labelled(*last.last()?, is_sum));
     }
 
     pub(super) fn merge(&mut self, later: Self) {
@@ -98,7 +104,8 @@ impl StrayRows {
         self.comment = self.comment.take().or(later.comment);
         self.padded = self.padded.take().or(later.padded);
         if later.last_line > 0 {
-            (self.sum, self.last_line) = (later.sum, later.last_line);
+            let stays = |it: &Sample| is_total(&it.text) && it.line + BELOW_TOTAL as u64 >= later.last_line;
+            (self.sum, self.last_line) = (self.sum.take().filter(stays).or(later.sum), later.last_line);
         }
     }
 
@@ -116,7 +123,7 @@ impl StrayRows {
             self.number.iter().filter(|(_, at)| columns[*at].shape.text.seen()).map(|(cell, _)| cell);
         let lone = self.text.iter().chain(number).map(|cell| (cell, "a row with only the value"));
         let first = lone
-            .chain(self.sum.iter().map(|cell| (cell, "a last row with the label")))
+            .chain(self.sum.iter().map(|cell| (cell, "a row with the label")))
             .chain(self.comment.iter().map(|cell| (cell, "the line")))
             .min_by_key(|it| it.0.line);
         let Some((cell, what)) = first.filter(|_| !source.table().options.all_rows) else { return Ok(()) };
@@ -128,7 +135,11 @@ impl StrayRows {
         let remedy =
             if_comment(&written).or_else(|| if_footer(rest)).unwrap_or_else(|| "remove such rows".into());
         let error = source.error(cell.line, Fault::value("a record", found));
-        Err(error.advising(remedy + "; if it is a record, " + Advice::AllRows))
+        let (key, cells) = (&source.expected().key, cells_of(&written, table.header.dialect));
+        let is_empty = |name: &String| table.header.cell_of(name, &cells).is_some_and(|it| it.is_empty());
+        let lacks_key = !key.is_empty() && key.iter().all(is_empty);
+        let advice = if lacks_key { remedy } else { remedy + "; if it is a record, " + Advice::AllRows };
+        Err(error.advising(advice))
     }
 }
 
@@ -170,9 +181,8 @@ impl Table<'_> {
             if line.start >= *start {
                 let text = String::from_utf8_lossy(&line.text);
                 let cells = cells_of(&text, self.header.dialect);
-                let is_stray =
-                    cells.iter().find(|cell| !cell.is_blank()).is_some_and(|label| is_sum(&label.text))
-                        || self.header.width() > 2 && only_value(&cells).is_some();
+                let is_stray = label_of(&cells).is_some_and(|label| is_sum(&label.text))
+                    || self.header.width() > 2 && only_value(&cells).is_some();
                 lost = lost.or((!is_stray && self.has_key(&cells)).then_some(line.number));
             }
             ControlFlow::Continue(())
@@ -190,6 +200,11 @@ fn cells_of(row: &str, dialect: Dialect) -> Vec<Cell<'_>> {
     rows.cells
 }
 
+/// Returns the first value of a row.
+fn label_of<'c, 't>(cells: &'c [Cell<'t>]) -> Option<&'c Cell<'t>> {
+    cells.iter().find(|cell| !cell.is_blank())
+}
+
 fn only_value<'c, 't>(cells: &'c [Cell<'t>]) -> Option<&'c Cell<'t>> {
     let mut values = cells.iter().filter(|cell| !cell.is_blank());
     values.next().filter(|_| values.next().is_none())
@@ -205,6 +220,12 @@ pub(crate) fn is_comment(row: &str) -> bool {
 pub(crate) fn is_sum(label: &str) -> bool {
     let mut words = label.split(|it: char| !it.is_alphanumeric() && it != '_');
     words.any(|word| SUMS.iter().any(|sum| sum.eq_ignore_ascii_case(word)))
+}
+
+/// Whether a label is nothing but the name of a sum, unlike `Total Recall`.
+fn is_total(label: &str) -> bool {
+    let label = label.trim_end_matches(':');
+    SUMS.iter().chain(&["grand total"]).any(|sum| sum.eq_ignore_ascii_case(label))
 }
 
 /// Adds the cause that its line shows to the error of a row that does not fit. No other reader of `source` may be open.
@@ -252,6 +273,7 @@ pub(in crate::ingest) fn explain_row(source: &Source, header: &Header, error: In
     let may_be_footer =
         general.as_ref().is_none_or(|advice| advice.advice().any(|it| *it == Advice::ShortRows));
     let footer = if_footer(rest).filter(|_| may_be_footer && line > header.line + 1);
+    let general = general.or_else(|| footer.is_some().then(|| Message::new("correct the row or the header")));
     let advice = cause.or_else(|| general.into_iter().chain(footer).reduce(|one, other| one + "; " + other));
     advice.into_iter().fold(plain, InputError::advising)
 }
@@ -266,15 +288,18 @@ fn has_escaped_quote(source: &Source, last: u64) -> bool {
     is_found
 }
 
-/// Returns the beginning of a line, and the number of lines from it to the end. That is 0 if a record follows it.
+/// Returns the beginning of a line, and the number of lines from it to the end. That is 0 if a record follows it, except just below a total.
 fn line_and_rest(source: &Source, header: &Header, number: u64) -> (String, u64) {
-    let (mut text, mut rest) = (String::new(), 0);
+    let (mut text, mut rest, mut end) = (String::new(), 0, number);
     // The pass has met the same errors.
     let _ = scan(source, |line| {
         let row = String::from_utf8_lossy(&line.text);
         if line.number == number {
             text = row.into_owned();
-        } else if line.number > number && is_like_record(&cells_of(&row, header.dialect), header) {
+            if label_of(&cells_of(&text, header.dialect)).is_some_and(|it| is_total(&it.text)) {
+                end += BELOW_TOTAL as u64;
+            }
+        } else if line.number > end && is_like_record(&cells_of(&row, header.dialect), header) {
             rest = 0;
             return ControlFlow::Break(());
         }

@@ -8,7 +8,7 @@ use hollowcast::schema::infer::{Member, ObjectShape, Place};
 use super::evidence::{SAMPLE_LENGTH, Sample, Seen};
 use super::header::{Header, OddRows};
 use super::remarks::Remarks;
-use super::stray_rows::{StrayRows, Table, explain_row, if_no_header};
+use super::stray_rows::{BELOW_TOTAL, StrayRows, Table, explain_row, if_no_header};
 use super::verdict::{Cells, choose_readings};
 use crate::ingest::bytes::{BytesRead, Fault, InputError, shown};
 use crate::ingest::rows::{Chunk, ChunkReader, DigitCheck, Source, is_number, process};
@@ -104,7 +104,7 @@ impl Survey {
         let work = |(): &mut (), chunk: &Chunk| {
             let (mut part, mut restated) =
                 (Self::new(header), restater.as_ref().and_then(FileRestater::chunk));
-            let mut last = (0, "");
+            let mut last = [(0, ""); BELOW_TOTAL + 1];
             part.odd_rows = header.inspect_each_row(source, chunk, |line, rows| {
                 let place = Place { file, line };
                 part.records.observe(place);
@@ -112,13 +112,13 @@ impl Survey {
                     seen.add(table, column, cell, place);
                 }
                 part.stray_rows.add(table, line, rows);
-                last = (line, rows.written());
+                last = [last[1], last[2], last[3], (line, rows.written())];
                 if let Some(restated) = &mut restated {
                     restated.row(line, &rows.cells);
                 }
                 Ok(())
             })?;
-            part.stray_rows.end(table, last);
+            part.stray_rows.end(table, &last);
             Ok((part, restated.map(ChunkRestater::finish)))
         };
         let mut all = Self::new(header);
