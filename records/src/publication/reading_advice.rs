@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hollowcast::advice::{Advice, Message};
-use hollowcast::internal::prelude::*;
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, ErrorKind, Result};
@@ -76,35 +75,6 @@ impl TypeInput {
             },
         };
         self.naming_members(error.with_message(message))
-    }
-
-    /// Returns a note for each column of a new type whose sparse objects have become a struct. `above` is empty, or ends with a dot.
-    pub(super) fn sparse_notes(
-        &self,
-        object: &ObjectShape,
-        above: &str,
-        options: &InputOptions,
-        schema: &Schema,
-    ) -> Vec<Message> {
-        let mut notes = Vec::new();
-        for member in object.members() {
-            let Some(inner) = member.shape.object() else { continue };
-            let column = format!("{above}{}", member.name);
-            let is_labelled = self.field_in(schema, &column).is_some_and(|field| field.label.is_some());
-            if is_labelled || options.columns.iter().any(|given| given.column == column) {
-                continue;
-            }
-            if inner.is_sparse() {
-                let count = inner.members().len();
-                let facts = format!(
-                    "column {column} gets {count} fields that are mostly null; to store their names as data, "
-                );
-                notes.push(Message::new(facts) + Advice::ColumnType { column, to: "map".to_owned() });
-            } else {
-                notes.extend(self.sparse_notes(inner, &format!("{column}."), options, schema));
-            }
-        }
-        notes
     }
 
     /// Shows how to read one file of an archive, if possible one that has the key.

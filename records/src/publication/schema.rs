@@ -202,12 +202,6 @@ impl SchemaSearch<'_> {
                         Message::new(facts) + wrapped.advice + "; if it is a record, " + Advice::AllRows;
                     return Err(Error::advising(ErrorKind::Invalid, message));
                 }
-                if is_new && input.is_json() {
-                    let notes = input.sparse_notes(records, "", self.options, &inference.schema);
-                    for note in notes {
-                        self.tell(note);
-                    }
-                }
                 self.report(&input.name, records, &inference);
                 new_types.extend(is_new.then_some(&input.name));
                 empty.extend((is_new && !records.side.seen()).then(|| input.name.clone()));

@@ -112,13 +112,16 @@ fn strings_can_be_open_ends_and_durations() {
 }
 
 #[test]
-fn sparse_objects_get_a_note_unless_they_become_maps() {
+fn sparse_objects_become_maps_on_request_or_if_they_are_large() {
     let lines = |count| {
         (0..count).map(|id| format!("{{'id':{id},'a':{{'b':{{'k{id}':1}}}}}}")).collect::<Vec<_>>().join("\n")
     };
-    json(&lines(40), &[]).1.fails(0, &["--column a.b=map"]);
-    for (count, options) in [(40, &["--column=a.b=map"][..]), (5, &[]), (600, &[])] {
-        assert!(!json(&lines(count), options).1.succeeds().stderr.contains("mostly null"));
+    for (count, options, is_map) in
+        [(40, &["--column=a.b=map"][..], true), (40, &[], false), (5, &[], false), (600, &[], true)]
+    {
+        let (sandbox, result) = json(&lines(count), options);
+        assert!(!result.succeeds().stderr.contains("--column"));
+        assert_eq!(sandbox.run("schema", &[]).succeeds().stdout.contains("k3"), !is_map);
     }
 }
 
