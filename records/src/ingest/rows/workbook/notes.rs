@@ -36,29 +36,20 @@ impl Sheet {
     ) -> Vec<(&'static str, &'h str, String)> {
         let note = |(&(position, oddity), (line, text)): (&(u32, Oddity), &(u32, String))| {
             let (name, place) = (name_at(position as usize)?, format!("{}:{line}", source.name()));
-            let (topic, note) = match oddity {
-                Oddity::NoDate => (
-                    "no date",
-                    format!(
-                        "column {name} has the number {text} in {place}, which its format cannot show as a date"
-                    ),
+            let note = match oddity {
+                Oddity::NoDate => format!(
+                    "column {name} has the number {text} in {place}, which its format cannot show as a date"
                 ),
                 Oddity::LongTime if text == "24:00:00" => return None,
-                Oddity::LongTime => (
-                    "long time",
-                    format!(
-                        "column {name} is formatted as a time, but has more than a day in {place}, which becomes {text}"
-                    ),
+                Oddity::LongTime => format!(
+                    "column {name} is formatted as a time, but has more than a day in {place}, which becomes {text}"
                 ),
                 Oddity::MergedColumns => {
                     name_at(position as usize + 1).filter(|next| !next.is_empty())?;
-                    (
-                        "merged",
-                        format!("{place}: the merged cells {text} give their value only to column {name}"),
-                    )
+                    format!("{place}: the merged cells {text} give their value only to column {name}")
                 }
             };
-            Some((topic, name, note))
+            Some((["no date", "long time", "merged"][oddity as usize], name, note))
         };
         self.findings.0.iter().filter_map(note).collect()
     }

@@ -90,12 +90,10 @@ impl<'c> Cells<'c> {
 
     /// Advises a word for null in this column only, because it may be a value in others. A key cannot be null.
     pub(super) fn as_null(self, cell: &Sample) -> Message {
+        let word = format!("{}={}", self.column.name, cell.text);
         match self.is_in_key() {
             true => "correct the cell".into(),
-            false => {
-                Message::new("if it stands for no value, ")
-                    + self.table.source.one_more_null(format!("{}={}", self.column.name, cell.text))
-            }
+            false => Message::new("if it stands for no value, ") + self.table.source.one_more_null(word),
         }
     }
 
