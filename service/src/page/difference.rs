@@ -65,7 +65,10 @@ impl Comparison<'_> {
                 },
                 _ => self.answer(newer),
             },
-            notice: html! { @if let Some(newer) = newer { (origin(subject, newer)) (undo(subject, timeline, newer)) } },
+            notice: html! {
+                @for changes in &difference.types { (key_change(changes)) }
+                @if let Some(newer) = newer { (origin(subject, newer)) (undo(subject, timeline, newer)) }
+            },
             content: html! {
                 (choice(subject, &from.to_string(), &to.to_string()))
                 @for changes in &difference.types { (self.sections(changes)) }
@@ -237,13 +240,17 @@ impl Comparison<'_> {
         version: u64,
         label: &str,
     ) -> Markup {
+        let key: &[String] = match &changes.key_change {
+            Some(change) if version == self.difference.from => &change.from,
+            _ => &changes.key,
+        };
         let rows = records.iter().filter_map(|change| match &change.change {
             Change::Added { record } | Change::Removed { record } => {
-                Some(((!changes.key.is_empty()).then_some(&*change.key), &**record))
+                Some(((!key.is_empty()).then_some(&*change.key), &**record))
             }
             _ => None,
         });
-        let (type_name, key, version) = (&*changes.name, &*changes.key, Some(version));
+        let (type_name, version) = (&*changes.name, Some(version));
         RecordTable { type_name, version, key, rows: rows.collect(), sorting: None }
             .render(self.subject, label)
     }
@@ -265,6 +272,16 @@ pub(super) fn mistake(
         has_search: false,
         json: None,
     })
+}
+
+fn key_change(changes: &TypeDifference) -> Markup {
+    let Some(change) = &changes.key_change else { return html! {} };
+    html! {
+        div.notice.held {
+            p { "The key of " (changes.name) " changes from (" (change.from.join(", ")) ") to (" (change.to.join(", ")) ")." }
+            p { "Records are matched by the value of their key, so unchanged ones can show as changed, or as removed and added." }
+        }
+    }
 }
 
 fn origin(subject: &Subject, newer: &VersionSummary) -> Markup {

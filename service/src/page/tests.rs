@@ -177,6 +177,7 @@ fn a_single_changed_field_is_named() {
     let airports = TypeDifference {
         name: "Airport".to_owned(),
         key: vec!["icao".to_owned()],
+        key_change: None,
         counts: ChangeCounts { added: 0, removed: 0, changed: 26_886 },
         compared: 26_886,
         fields: vec![crate::read::answers::FieldCount { field: "elevation".to_owned(), records: 26_886 }],

@@ -377,6 +377,10 @@ pub struct TypeDifference {
     /// The fields of the key, in order; empty for a set of records.
     #[serde(skip)]
     pub key: Vec<String>,
+    /// Present if the versions have different key fields. Records are matched by the value of their key, so unchanged
+    /// ones can then count as changed, or as removed and added.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_change: Option<KeyChange>,
     /// Numbers of all changes.
     pub counts: ChangeCounts,
     /// Number of changed records whose fields were compared; fewer than `counts.changed` if that would have taken too long.
@@ -392,6 +396,15 @@ pub struct TypeDifference {
     /// The place behind a page of records of one kind; none at the end.
     #[serde(skip)]
     pub next: Option<String>,
+}
+
+/// The key fields of a type in two versions.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct KeyChange {
+    /// The fields before; empty for a set of records.
+    pub from: Vec<String>,
+    /// The fields after; empty for a set of records.
+    pub to: Vec<String>,
 }
 
 /// Number of records that changed in a field.

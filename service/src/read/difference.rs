@@ -12,7 +12,7 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
 use super::ReadError;
-use super::answers::{Change, ChangeCounts, Difference, FieldCount, KeyedChange, TypeDifference};
+use super::answers::{Change, ChangeCounts, Difference, FieldCount, KeyChange, KeyedChange, TypeDifference};
 use super::budget::{ANSWERS, Charge, WORK};
 use super::prepared::Prepared;
 
@@ -256,9 +256,14 @@ impl<'s> Comparer<'s> {
             records: *records,
         };
         let [changed, added, removed] = printed;
+        let [older, newer] = self.states.map(|state| self.key_names(state));
         Ok(TypeDifference {
             name: self.name.to_owned(),
-            key: self.key_names(),
+            key: newer.as_ref().or(older.as_ref()).cloned().unwrap_or_default(),
+            key_change: older
+                .zip(newer)
+                .filter(|(from, to)| from != to)
+                .map(|(from, to)| KeyChange { from, to }),
             counts: found.counts,
             compared: found.compared,
             fields: fields.iter().map(count).collect(),
@@ -269,10 +274,10 @@ impl<'s> Comparer<'s> {
         })
     }
 
-    fn key_names(&self) -> Vec<String> {
-        let mut schemas = self.states.map(State::schema).into_iter().rev();
-        let names = schemas.find_map(|schema| Some(schema.key_names(schema.find_type(self.name)?)));
-        names.unwrap_or_default()
+    /// Returns the fields of the key, if the state has the type.
+    fn key_names(&self, state: &State) -> Option<Vec<String>> {
+        let schema = state.schema();
+        Some(schema.key_names(schema.find_type(self.name)?))
     }
 
     /// Prints records until there are as many as the excerpt allows.

@@ -27,6 +27,23 @@ fn a_download_keeps_text_as_text_and_numbers_as_numbers() {
     assert!(file.head.contains("attachment; filename=\"airports-t-v1.csv\""), "{file:?}");
 }
 
+#[test]
+fn a_comparison_names_the_key_of_each_version() {
+    let sandbox = Sandbox::new();
+    sandbox.file("rows.csv", "k,n\na,b\n");
+    for options in [&["--key=k"][..], &["--key=n", "--accept-break"][..]] {
+        let words = [&["publish", "data/letters", "rows.csv", "--type=T"][..], options].concat();
+        RunResult::from(sandbox.program().current_dir(sandbox.folder()).args(words).run_to_end()).succeeds();
+    }
+    let (_service, port) = start(&sandbox, &["data/letters"]);
+    let answer = port.awaits("/api/letters/diff/1/2", "", 200).body;
+    assert!(answer.contains(r#""key_change":{"from":["k"],"to":["n"]}"#), "{answer}");
+    let page = port.awaits("/letters/diff/1/2", "", 200).body;
+    assert!(page.contains("The key of T changes from (k) to (n)."), "{page}");
+    let removed = page.split_once("id=\"T-removed\"").unwrap().1;
+    assert!(removed.find(">k</th>").unwrap() < removed.find(">n</th>").unwrap(), "{removed}");
+}
+
 mod busy {
     use super::*;
 
