@@ -86,7 +86,7 @@ impl Extent {
 
     /// Marks the part between the common start and the common end of two texts, whose lengths are given.
     fn texts(&self, from: &str, to: &str, (start, end): (usize, usize)) -> [Markup; 2] {
-        [(Side::Old, from), (Side::New, to)].map(|(side, text)| {
+        [(Side::Old, from, to), (Side::New, to, from)].map(|(side, text, other)| {
             let end = text.len() - end;
             let first = text[..start].char_indices().rev().nth(CONTEXT).map_or(0, |(at, _)| at);
             let last = text[end..].char_indices().nth(CONTEXT).map_or(text.len(), |(at, _)| end + at);
@@ -94,6 +94,7 @@ impl Extent {
                 @if first > 0 { "…" }
                 (text::part(text, first..start))
                 @if start < end || text.is_empty() { (self.marked(side, &text[start..end])) }
+                (text::code_points(differing(text, other)))
                 (text::part(text, end..last))
                 @if last < text.len() { "…" }
             }
@@ -103,7 +104,7 @@ impl Extent {
     fn marked(&self, side: Side, text: &str) -> Markup {
         let left_out = text.chars().skip(self.longest).count() as u64;
         html! {
-            (side.mark(&text::cut(text, self.longest)))
+            (side.mark(&text::changed(text, self.longest)))
             @if left_out > 0 { " " a.none href=(self.rest) { (count(left_out, "more character")) } " " }
         }
     }
@@ -136,6 +137,18 @@ pub(super) fn place(change: &ValueChange<'_>) -> Markup {
     }
 }
 
+/// Returns the length of the common start of two sequences of characters, in bytes.
+fn common_length(from: impl Iterator<Item = char>, to: impl Iterator<Item = char>) -> usize {
+    from.zip(to).take_while(|(a, b)| a == b).map(|(character, _)| character.len_utf8()).sum()
+}
+
+/// Returns a text without the start and the end that it has in common with another one.
+fn differing<'t>(text: &'t str, other: &str) -> &'t str {
+    let start = common_length(text.chars(), other.chars());
+    let end = common_length(text[start..].chars().rev(), other[start..].chars().rev());
+    &text[start..text.len() - end]
+}
+
 /// Returns the length of the common start of two numbers, if they differ only behind the decimal point.
 fn common_digits(from: &str, to: &str) -> usize {
     let equal = from.bytes().zip(to.bytes()).take_while(|(a, b)| a == b).count();
@@ -155,12 +168,10 @@ fn common_words(from: &str, to: &str) -> (usize, usize) {
                 length
             }
         };
-    let equal = from.chars().zip(to.chars()).take_while(|(a, b)| a == b);
-    let start: usize = equal.map(|(character, _)| character.len_utf8()).sum();
+    let start = common_length(from.chars(), to.chars());
     let next = [from, to].map(|text| text[start..].chars().next());
     let start = without_last_word(&mut from[..start].chars().rev(), start, next);
-    let equal = from[start..].chars().rev().zip(to[start..].chars().rev()).take_while(|(a, b)| a == b);
-    let end: usize = equal.map(|(character, _)| character.len_utf8()).sum();
+    let end = common_length(from[start..].chars().rev(), to[start..].chars().rev());
     let next = [from, to].map(|text| text[..text.len() - end].chars().next_back());
     (start, without_last_word(&mut from[from.len() - end..].chars(), end, next))
 }
@@ -190,6 +201,18 @@ mod tests {
             shown("null", "\"<b>\""),
             "<del><span class=\"none\">null</span></del> → <ins>&lt;b&gt;</ins>"
         );
+    }
+
+    #[test]
+    fn a_changed_character_never_looks_like_nothing_or_like_another() {
+        let invisible = "\u{200c}\u{200d}\u{fe0f}\u{fe0e}\u{34f}\u{61c}\u{180b}\u{3164}\u{ffa0}\u{2800}\u{e0041}\u{e0100}";
+        for character in invisible.chars() {
+            let line = shown("\"éb\"", &format!("\"é{character}b\""));
+            assert!(line.contains(&format!("data-mark=\"U+{:04X}\"", u32::from(character))), "{line}");
+        }
+        let accents = shown("\"café\"", "\"cafe\u{301}\"");
+        assert!(accents.contains("(U+00E9)") && accents.contains("(U+0301)"), "{accents}");
+        assert!(shown("\"bank\"", "\"b\u{430}nk\"").contains("(U+0430)"));
     }
 
     #[test]

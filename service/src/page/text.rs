@@ -2,12 +2,16 @@
 
 use std::ops::Range;
 
+use icu_properties::CodePointSetData;
+use icu_properties::props::DefaultIgnorableCodePoint;
 use maud::{Markup, html};
 
 use super::json;
 
 /// A character that is repeated more often gets one mark with a count.
 const MOST_MARKS: usize = 3;
+/// More code points than these are not listed.
+const MOST_CODE_POINTS: usize = 6;
 
 /// Shows at most `limit` characters of a text.
 pub(super) fn cut(text: &str, limit: usize) -> Markup {
@@ -15,8 +19,33 @@ pub(super) fn cut(text: &str, limit: usize) -> Markup {
     html! { @if text.is_empty() { span.none { "empty" } } (part(&shown, 0..shown.len())) }
 }
 
+/// As [`cut`], for a text that has changed. The characters that shape emojis and letters get a mark too.
+pub(super) fn changed(text: &str, limit: usize) -> Markup {
+    let shown = json::start(text, limit);
+    html! { @if text.is_empty() { span.none { "empty" } } (with_marks(&shown, 0..shown.len(), true)) }
+}
+
 /// Shows a part of a text. A character that nobody would see gets a mark, which is not copied with the text.
 pub(super) fn part(text: &str, range: Range<usize>) -> Markup {
+    with_marks(text, range, false)
+}
+
+/// Lists the visible characters beyond ASCII, if there are only a few, because they can look like other ones.
+pub(super) fn code_points(text: &str) -> Markup {
+    let listed = text.chars().filter(|character| !character.is_ascii() && !is_invisible(*character));
+    let listed: Vec<_> = listed.take(MOST_CODE_POINTS + 1).map(code_point).collect();
+    if listed.is_empty() || listed.len() > MOST_CODE_POINTS {
+        return html! {};
+    }
+    let mark = format!("({})", listed.join(" "));
+    html! { span.blank-mark data-mark=(mark) {} }
+}
+
+fn code_point(character: char) -> String {
+    format!("U+{:04X}", u32::from(character))
+}
+
+fn with_marks(text: &str, range: Range<usize>, is_changed: bool) -> Markup {
     let (mut plain, mut end, mut pieces) = (range.start, range.start, Vec::new());
     while let Some(character) = text[end..range.end].chars().next() {
         let at = end;
@@ -29,7 +58,8 @@ pub(super) fn part(text: &str, range: Range<usize>) -> Markup {
             ' ' if count == 1 && is_between_words() => continue,
             ' ' => "·".to_owned(),
             '\n' | '\r' | '\t' => character.escape_default().to_string(),
-            _ if is_invisible(character) => format!("U+{:04X}", u32::from(character)),
+            _ if !is_changed && is_shaping(&text[plain..at], character, &text[end..]) => continue,
+            _ if is_invisible(character) => code_point(character),
             _ => continue,
         };
         let mark = if count > MOST_MARKS { format!("{mark}×{count}") } else { mark.repeat(count) };
@@ -39,12 +69,22 @@ pub(super) fn part(text: &str, range: Range<usize>) -> Markup {
     html! { @for piece in pieces { (piece) } (&text[plain..range.end]) }
 }
 
-/// The joiners are left out, because they shape emojis and the letters of some scripts.
+/// Whether a joiner, a variation selector or a tag is part of an emoji, or of a word in a script that needs it.
+fn is_shaping(before: &str, character: char, after: &str) -> bool {
+    const KEYCAP: char = '\u{20e3}';
+    let can_shape = matches!(
+        character,
+        '\u{180b}'..='\u{180f}' | '\u{200c}' | '\u{200d}' | '\u{fe00}'..='\u{fe0f}' | '\u{e0020}'..='\u{e01ef}'
+    );
+    can_shape && (before.ends_with(|last: char| !last.is_ascii()) || after.starts_with(KEYCAP))
+}
+
 fn is_invisible(character: char) -> bool {
+    const BLANK_BRAILLE: char = '\u{2800}';
     character.is_whitespace()
         || character.is_control()
-        || matches!(character, '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{feff}')
-        || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}')
+        || character == BLANK_BRAILLE
+        || (!character.is_ascii() && CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(character))
 }
 
 /// Shows a message that was written for a terminal, with the parts between backticks as code.
@@ -73,6 +113,17 @@ mod tests {
             ["a b", " ", "a ", "a  b", "a     ", "a\u{a0}b", "a\tb\n"].map(marks),
             ["", "·", "·", "··", "·×5", "U+00A0", r"\t\n"]
         );
+    }
+
+    #[test]
+    fn emojis_and_persian_words_have_marks_only_where_they_changed() {
+        for text in
+            ["👩\u{200d}🔬", "❤\u{fe0f}", "1\u{fe0f}\u{20e3}", "\u{645}\u{6cc}\u{200c}\u{631}\u{648}\u{645}"]
+        {
+            assert_eq!(cut(text, 99).into_string(), text);
+            assert!(changed(text, 99).into_string().contains("data-mark"), "{text}");
+        }
+        assert!(cut("a\u{200d}", 99).into_string().contains("U+200D"));
     }
 
     #[test]
