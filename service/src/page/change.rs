@@ -130,7 +130,11 @@ pub(super) fn place(change: &ValueChange<'_>) -> Markup {
     let fields = change.element.map(Json::fields).unwrap_or_default();
     let first = fields.first().filter(|(name, _)| !change.path.ends_with(&format!("].{name}")));
     html! {
-        @for part in json::start(&change.path, 200).split_inclusive('.') { (part) wbr; }
+        @for part in json::start(&change.path, 200).split_inclusive('.') { (text::changed(part, part.len())) wbr; }
+        // The key of a map that was added or removed can look like another one.
+        @if change.from.is_none() || change.to.is_none() {
+            (text::code_points(change.path.rsplit('.').next().unwrap_or_default()))
+        }
         @if let Some((name, value)) = first.filter(|(_, value)| value.get().len() <= CONTEXT && value.get() != "null") {
             " " small { (json::start(name, CONTEXT)) " " (json::short(value)) }
         }
@@ -213,6 +217,18 @@ mod tests {
         let accents = shown("\"café\"", "\"cafe\u{301}\"");
         assert!(accents.contains("(U+00E9)") && accents.contains("(U+0301)"), "{accents}");
         assert!(shown("\"bank\"", "\"b\u{430}nk\"").contains("(U+0430)"));
+    }
+
+    #[test]
+    fn keys_of_maps_have_marks() {
+        let raw = |text: &str| RawValue::from_string(text.to_owned()).ok();
+        let (from, to) = (raw("{\"a\":1}"), raw("{\"a \":1,\"\u{430}\":1}"));
+        let (field, mut places) = (Field { field: "m".to_owned(), from, to }, Vec::new());
+        ValueChange::each(&field, |change| places.push(place(&change).into_string()));
+        assert_eq!(places[0], "m.<wbr>a<wbr>");
+        assert!(places[1].contains("data-mark=\"·\"") && places[2].contains("(U+0430)"), "{places:?}");
+        let map = json::whole(field.to.as_deref().unwrap()).into_string();
+        assert!(map.contains("data-mark=\"·\""), "{map}");
     }
 
     #[test]

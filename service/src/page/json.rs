@@ -94,7 +94,7 @@ fn nested(value: &RawValue, depth: usize) -> Markup {
         Json::List(items) => list(&items, depth + 1),
         Json::Object(fields) => html! {
             dl.inner {
-                @for (name, value) in &fields { dt { (name) } dd { (nested(value, depth + 1)) } }
+                @for (name, value) in &fields { dt { (text::cut(name, LONGEST_TEXT)) } dd { (nested(value, depth + 1)) } }
             }
         },
     }
@@ -116,7 +116,7 @@ fn list(items: &[&RawValue], depth: usize) -> Markup {
     let columns: IndexSet<_> = rows.iter().flat_map(IndexMap::keys).collect();
     html! {
         table.tight.inner {
-            thead { tr { @for column in &columns { th scope="col" { (column) } } } }
+            thead { tr { @for column in &columns { th scope="col" { (text::cut(column, LONGEST_TEXT)) } } } }
             tbody {
                 @for row in &rows {
                     tr { @for column in &columns { td { @if let Some(value) = row.get(*column) { (nested(value, depth)) } } } }
