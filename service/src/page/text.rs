@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use icu_properties::CodePointSetData;
 use icu_properties::props::DefaultIgnorableCodePoint;
-use maud::{Markup, html};
+use maud::{Markup, PreEscaped, html};
 
 use super::json;
 
@@ -87,16 +87,16 @@ fn is_invisible(character: char) -> bool {
         || (!character.is_ascii() && CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(character))
 }
 
-/// Shows a message that was written for a terminal, with the parts between backticks as code.
+/// Shows a message that was written for a terminal.
+///
+/// It can quote keys, reasons and other text of users, whose backticks look like ours. So only a few fixed names of
+/// commands become code, and all other backticks stay as they are.
 pub(super) fn message(text: &str) -> Markup {
-    let parts: Vec<_> = text.split('`').collect();
-    html! {
-        bdi {
-            @for (index, part) in parts.iter().enumerate() {
-                @if index % 2 == 0 { (part) } @else if index + 1 < parts.len() { code { (part) } } @else { "`" (part) }
-            }
-        }
+    let mut escaped = html! { (text) }.into_string();
+    for name in ["publish", "unpin", "rollout back", "hollowcast retain", "hollowcast verify"] {
+        escaped = escaped.replace(&format!("`{name}`"), &format!("<code>{name}</code>"));
     }
+    html! { bdi { (PreEscaped(escaped)) } }
 }
 
 #[cfg(test)]
@@ -127,10 +127,11 @@ mod tests {
     }
 
     #[test]
-    fn backticks_enclose_code() {
+    fn backticks_of_users_stay_text() {
+        assert_eq!(message("key run `touch <x>`").into_string(), "<bdi>key run `touch &lt;x&gt;`</bdi>");
         assert_eq!(
-            message("run `a <b>`, or `c").into_string(),
-            "<bdi>run <code>a &lt;b&gt;</code>, or `c</bdi>"
+            message("pinned (a ` b); run `unpin`").into_string(),
+            "<bdi>pinned (a ` b); run <code>unpin</code></bdi>"
         );
     }
 }
