@@ -202,6 +202,8 @@ class FirstDeployment(unittest.TestCase):
     def test_each_role_gets_its_own_keys(self) -> None:
         keys = yaml.safe_load(self.files["keys.yaml"])
         values = self.values | keys | {role: self.values[role] | keys[role] for role in ("reader", "producer")}
+        for variable in self.values["env"]:
+            self.assertIn(variable, values["env"])
         deployments = named(render("hollowcast", values), "Deployment")
         for role, secret in ("reader", "consumer-keys"), ("producer", "producer-keys"):
             [container] = deployments[f"hollowcast-{role}"]["spec"]["template"]["spec"]["containers"]
