@@ -105,7 +105,7 @@ impl Mapping {
     }
 
     /// Returns the key bytes of the record of a key. Other spellings are refused, because two keys must not become one record.
-    pub(crate) fn key_bytes(&self, key: &[u8]) -> Result<Vec<u8>> {
+    pub fn key_bytes(&self, key: &[u8]) -> Result<Vec<u8>> {
         if self.namespace.content() == Content::Bytes {
             return Ok(<Vec<u8> as Key>::bytes(key).as_ref().to_vec());
         }

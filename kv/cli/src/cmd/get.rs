@@ -5,7 +5,8 @@ use std::ffi::OsString;
 use anyhow::Result;
 use clap::Args;
 use hollowcast_kv_client::internal::quoted;
-use hollowcast_kv_client::{Content, Level, Token};
+use hollowcast_kv_client::{Content, Error, Level, Token};
+use hollowcast_kv_datasets::Mapping;
 use hollowcast_runtime::output::print;
 
 use super::input::KeyOptions;
@@ -45,6 +46,11 @@ impl Get {
         let client = common.connect().await?;
         let notation = Notation::of(&client, namespace).await?;
         let entry = client.get(namespace, &key, self.level()).await?;
+        if entry.is_none() && notation.0 == Content::Records {
+            // A key that cannot exist is an error, as in a write.
+            let mapping = Mapping::new(client.topology().namespace(namespace)?)?;
+            mapping.key_bytes(&key).map_err(Error::invalid)?;
+        }
         let entry = entry
             .ok_or_else(|| NotFound(format!("the namespace {namespace} has no key {}", quoted(&key))))?;
         match notation.0 {

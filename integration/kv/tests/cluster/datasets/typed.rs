@@ -26,6 +26,8 @@ async fn values_are_checked_and_a_schema_grows_under_a_running_feed() -> Result<
         assert_has(error, reason);
     }
     assert_eq!(cluster.contents("products").await?["7"], r#"{ "name": "Tea" }"#);
+    assert_has(cluster.refusal(&["get", "-n", "products", "007"]).await?, "field id: expected an integer");
+    assert_has(cluster.refusal(&["get", "-n", "products", "9"]).await?, "has no key");
 
     let price = "price @2 :UInt16 = 5;";
     assert_has(folder.products(&cluster, "create", price).await.unwrap_err(), "namespace update");
