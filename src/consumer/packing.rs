@@ -223,7 +223,12 @@ impl Shared {
             let (unchecked, running) = (Arc::clone(&state), Arc::clone(&self.running_check));
             let check = workers::run_in_background(move || {
                 let _running = running.lock();
-                Ok(unchecked.check_snapshot(|| stop.is_cancelled()))
+                // `close` does not wait for a check that has not begun.
+                Ok(if stop.is_cancelled() {
+                    Ok(())
+                } else {
+                    unchecked.check_snapshot(|| stop.is_cancelled())
+                })
             });
             let checked = catch_panic(check).await?;
             if self.closing.is_cancelled() {

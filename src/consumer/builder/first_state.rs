@@ -1,9 +1,9 @@
-//! The start of a consumer whose host has no state to serve.
+//! The first state of a consumer: the one that its host has recorded, or else one from the store.
 
 use std::time::Duration;
 
 use futures::FutureExt;
-use futures::future;
+use futures::future::{self, BoxFuture};
 
 use super::start::{FIRST_RETRY, LONGEST_RETRY};
 use super::{SHORTEST_REFRESH, Wait};
@@ -37,6 +37,40 @@ impl FirstLimit {
     fn left(self, environment: &Environment) -> Option<Duration> {
         self.deadline.map(|deadline| deadline.saturating_sub(environment.clock.monotonic()))
     }
+
+    /// Waits until running work has to end.
+    fn end(self, environment: &Environment) -> BoxFuture<'static, ()> {
+        match self.left(environment).filter(|_| self.ends_refresh) {
+            Some(left) => environment.clock.sleep(left.max(SHORTEST_REFRESH)),
+            None => future::pending().boxed(),
+        }
+    }
+}
+
+/// Loads the recorded state, if the host has one. Fails only if the time ends during its indexes or tests.
+pub(super) async fn recorded_state(
+    follower: &mut Follower,
+    limit: FirstLimit,
+    environment: &Environment,
+) -> Result<()> {
+    let time_is_over = limit.end(environment);
+    let ended = tokio::select! {
+        biased;
+        resumed = follower.warm_start() => Some(resumed),
+        () = time_is_over => None,
+    };
+    match ended {
+        Some(Err(error)) => {
+            tracing::warn!(%error, "the recorded state cannot be used; starting from the store");
+        }
+        None if !follower.has_state() => {
+            let failed = Err(follower.start_takes_too_long());
+            follower.conclude(&failed).await;
+            return failed.map(drop);
+        }
+        _ => {}
+    }
+    Ok(())
 }
 
 /// Refreshes until there is a state.
@@ -48,10 +82,7 @@ pub(super) async fn first_state(
 ) -> Result<()> {
     let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
     loop {
-        let time_is_over = match limit.left(environment).filter(|_| limit.ends_refresh) {
-            Some(left) => environment.clock.sleep(left.max(SHORTEST_REFRESH)),
-            None => future::pending().boxed(),
-        };
+        let time_is_over = limit.end(environment);
         let ended = tokio::select! {
             biased;
             refreshed = follower.refresh(false) => Some(refreshed),

@@ -10,7 +10,7 @@ use futures::future;
 use tokio::sync::{Mutex, Notify};
 use tokio_util::sync::CancellationToken;
 
-use super::first_state::{FirstLimit, first_state};
+use super::first_state::{FirstLimit, first_state, recorded_state};
 use super::settings::Resolved;
 use super::{ConsumerBuilder, SHORTEST_REFRESH, Wait};
 use crate::announce::watch;
@@ -153,9 +153,9 @@ impl ConsumerBuilder {
             keys: self.keys,
         };
         let mut follower = Follower::new(loader, options);
-        if let Err(error) = follower.warm_start().await {
-            tracing::warn!(%error, "the recorded state cannot be used; starting from the store");
-        }
+        // A process that was running already must not lose its state to the limit.
+        let limit = FirstLimit::new(self.wait, begun, self.waits_for_download || !limits.compacts);
+        recorded_state(&mut follower, limit, &environment).await?;
         let (mut watcher, bus_status) = watch(&dataset, self.bus, self.poll, self.spread);
         let is_served = follower.has_state();
         if !is_served {

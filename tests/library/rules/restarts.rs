@@ -133,6 +133,23 @@ async fn the_wait_limits_the_whole_start_of_a_new_host_semantics_23() {
     }
 }
 
+/// The test of a recorded state used to take as long as it liked. This one ends only after the start.
+#[tokio::test]
+async fn the_wait_limits_the_test_of_a_recorded_state_semantics_23() {
+    let fixture = Fixture::new();
+    drop(fixture.producer_with(&[(1, "Oslo")]).await);
+    drop(job(&fixture).start().await.unwrap());
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let released = std::sync::Mutex::new(released);
+    let slow = job(&fixture).wait(Wait::AtMost(SECOND)).tests_only_wait().accept(move |_, _| {
+        let _ = released.lock().unwrap().recv_timeout(20 * SECOND);
+        Ok(())
+    });
+    let error = slow.start().await.err().unwrap();
+    drop(release);
+    assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
+}
+
 #[tokio::test(start_paused = true)]
 async fn no_report_recreates_a_dataset_that_has_vanished() {
     let fixture = Fixture::new();

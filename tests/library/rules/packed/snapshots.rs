@@ -1,6 +1,7 @@
 //! Packed snapshots: the setting, who serves them at once, and what a late check does (semantics 22).
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Packing, RefreshRoute};
 use hollowcast::fleet::Fleet;
@@ -10,6 +11,7 @@ use hollowcast::producer::{CycleOptions, CycleOutcome, Deltas};
 use hollowcast::state::{IndexDefinition, RowBuffer};
 use hollowcast::{Consumer, ErrorKind, Version};
 use object_store::ObjectStoreExt;
+use tokio::time::sleep;
 
 use super::{Site, is_packed, name};
 use crate::distributed::engine::{Input, build};
@@ -172,6 +174,25 @@ async fn only_a_start_that_needs_plain_rows_needs_room_for_them() {
     let error = site.builder().state_limit(1 << 20).start().await.err().unwrap();
     assert!(error.to_string().contains("no space for version 1"), "{error}");
     site.check(&site.front_end().state_limit(1 << 20).start().await.unwrap().read());
+}
+
+/// The check of the snapshot used to go on, and its note recreated the state directory.
+#[tokio::test]
+async fn a_closed_consumer_writes_nothing() {
+    let site = Site::packed(12_000).await;
+    let (folder, store) = (site.fixture.folder.path(), &site.fixture.store);
+    // The check has not begun, is running, or has ended.
+    for milliseconds in [0, 5, 50] {
+        let consumer = site.front_end().name("shop").start().await.unwrap();
+        sleep(Duration::from_millis(milliseconds)).await;
+        consumer.close().await;
+        drop(consumer);
+        std::fs::remove_dir_all(folder).unwrap();
+        store.writes();
+        sleep(Duration::from_millis(500)).await;
+        assert!(!folder.exists(), "closed after {milliseconds} ms");
+        assert_eq!(store.writes(), [""; 0], "closed after {milliseconds} ms");
+    }
 }
 
 /// A dataset whose second snapshot has `flaw`. The first one and a delta lead to the same version.
