@@ -5,7 +5,7 @@ use std::ops::Bound::{self, Excluded, Included, Unbounded};
 
 use hollowcast::State;
 use hollowcast::dynamic::DynamicStruct;
-use hollowcast::state::{Index, IndexKind, Row};
+use hollowcast::state::{Index, IndexKind, IndexValue, Row};
 
 use super::choices::Choices;
 use super::index_keys::{Column, arguments, keys};
@@ -68,8 +68,15 @@ impl<'s> Answers<'s> {
             Unbounded => true,
         };
         let (low, high) = (arguments(&low), arguments(&high));
-        let rows = self.index.range(from.map(|_| &low[..]), to.map(|_| &high[..])).unwrap();
-        self.check_order(rows, |key| is_above(key) && is_below(key), choices);
+        let rows = self.index.range(from.map(|_| &low[..]), to.map(|_| &high[..]));
+        let is_nan = |value: &IndexValue<'_>| matches!(value, IndexValue::Float(number) if number.is_nan());
+        let has_nan = [(from, &low), (to, &high)]
+            .iter()
+            .any(|(bound, values)| !matches!(bound, Unbounded) && values.iter().any(is_nan));
+        assert_eq!(rows.is_err(), has_nan, "{from:?} to {to:?}");
+        if let Ok(rows) = rows {
+            self.check_order(rows, |key| is_above(key) && is_below(key), choices);
+        }
     }
 
     fn check_prefix(&self, choices: &mut Choices) {

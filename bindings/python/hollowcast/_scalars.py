@@ -53,7 +53,7 @@ def reader(hint: Hint, stored: Stored) -> Convert | None:
         case "int" if stored.logical == "decimal" and stored.arguments[-1] == "0":
             return int
         case "float" if stored.is_float or is_integer:
-            return same if stored.is_float else float
+            return same if stored.is_float else _exact_float
         case "str" if stored.scalar == "Enum" or stored.label in ("ip", "network"):
             return str
         case "str" if stored.scalar == "Text" and stored.label != "json":
@@ -85,6 +85,12 @@ def reader(hint: Hint, stored: Stored) -> Convert | None:
         case "ip" | "network":
             return functools.partial(checked, hint.type)
     return None
+
+
+def _exact_float(number: int) -> float:
+    if (result := float(number)) != number:
+        raise ValueError(f"a float would round {number}; declare it as int")
+    return result
 
 
 def text_reader(hint: Hint, stored: Stored) -> Convert | None:

@@ -162,6 +162,15 @@ def test_a_misfit_is_refused_by_name_at_the_start(publish_json):
             hollowcast.open("items", require=[dataclass_of(**annotations)])
 
 
+def test_an_integer_is_a_float_only_if_that_is_exact(publish_json):
+    publish_json({"even": 2**53, "odd": 2**53 + 1, "all": [1, 2**53 + 1]})
+    items = hollowcast.open("items")
+    assert items[dataclass_of(even=float)][1].even == 2.0**53
+    for name, annotation in [("odd", float), ("odd", float | None), ("all", list[float])]:
+        with pytest.raises(InvalidError, match=f"Item.{name}: a float would round 9007199254740993"):
+            items[dataclass_of(**{name: annotation})][1]
+
+
 def test_nulls_defaults_and_unknown_members(publish_json):
     publish_json({"note": None, "color": "pink"}, "--column=note=Text")
     items = hollowcast.open("items")

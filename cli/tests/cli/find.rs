@@ -105,11 +105,26 @@ fn a_wrong_question_is_explained() {
         ("size=huge", "one of small, medium, large"),
         ("stock^=1", "^= is for text"),
         ("stock<null", "= or != before null"),
+        ("weight>NaN", "= or != before NaN"),
+        ("weight<=NaN", "= or != before NaN"),
         ("maker=Acme", "such as maker.name"),
         ("--sort maker.sites.city", "cannot sort by maker.sites.city"),
         ("--count --limit 1", "cannot be used with"),
     ] {
         sandbox.run("find", &words(question)).fails(2, &[error]);
+    }
+}
+
+#[test]
+fn a_date_cannot_equal_a_month() {
+    let sandbox = Sandbox::new();
+    let table = "id,day\n1,2026-03-04\n2,2026-04-01\n";
+    sandbox.publish("days.csv", table, &["--type=Day", "--key=id", "--column=day=date"]).succeeds();
+    for question in ["day=2026-03", "day!=2026"] {
+        sandbox.run("find", &[question]).fails(2, &["a complete value", "day^=2026"]);
+    }
+    for question in ["day^=2026-03", "day<2026-04", "day=2026-03-04"] {
+        assert_eq!(sandbox.run("find", &[question, "--count"]).json(), 1, "{question}");
     }
 }
 

@@ -272,7 +272,7 @@ mod served {
                 format!("q=currency~={currency} score<={score}&sort=-score"),
                 format!("q=currency={currency} score<={score}&sort=-score"),
                 format!("q=score>={score}&sort=-score"),
-                "q=score<=NaN&sort=score".to_owned(),
+                "q=score=NaN&sort=score".to_owned(),
                 format!("q=name~={text}"),
                 format!("q=name={text}"),
                 format!("q=name^={text}"),

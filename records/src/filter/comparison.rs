@@ -5,6 +5,7 @@ use hollowcast::internal::state::scan::{ColumnField, ColumnTest, ColumnValue, Me
 use hollowcast::internal::wire::{StructReader, WireError};
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
 
+use super::condition::has_form;
 use super::number::{WordTest, matching_ranks, ranks_beside_fraction};
 use super::path::Path;
 use super::route::{Route, Value};
@@ -220,6 +221,11 @@ impl Comparison {
     }
 }
 
+/// Whether a text is a year, a month or an hour, such as `2026-03`. No date or timestamp equals it.
+fn is_period(text: &str) -> bool {
+    matches!(text.len(), 4 | 7 | 13) && has_form(text, &"0000-00-00T00"[..text.len()])
+}
+
 /// Whether folding a text gives `folded`.
 fn equals_folded(text: &[u8], folded: &[u8]) -> bool {
     if text.is_ascii() {
@@ -271,6 +277,9 @@ impl Operand {
             Some(Logical::Json) if !is_equality => {
                 return Err("one of = != ^=, because JSON has no order".to_owned());
             }
+            Some(Logical::Date | Logical::Timestamp { .. }) if is_equality && is_period(text) => {
+                return Err(format!("a complete value, or {field}^={text} for all that begin like this"));
+            }
             Some(label) => {
                 return label
                     .searched(text)
@@ -294,6 +303,9 @@ impl Operand {
                 return Err("one of = != < <= > >=, because ^= is for text".to_owned());
             }
             _ if text.is_empty() => return Err("a value or null directly after the operator".to_owned()),
+            Type::Float32 | Type::Float64 if !is_equality && text.parse::<f64>().is_ok_and(f64::is_nan) => {
+                return Err("= or != before NaN, which is neither less nor greater than a number".to_owned());
+            }
             Type::Enum(index) => {
                 cell_bits(value_type, &schema.enumeration(*index).enumerants, text).map(number)
             }

@@ -173,7 +173,7 @@ pub(super) fn terms(line: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Whether a text begins like `form`, in which `0` stands for any digit.
-fn has_form(text: &str, form: &str) -> bool {
+pub(super) fn has_form(text: &str, form: &str) -> bool {
     text.bytes().map(|byte| if byte.is_ascii_digit() { b'0' } else { byte }).take(form.len()).eq(form.bytes())
 }
 

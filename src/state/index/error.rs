@@ -77,6 +77,10 @@ pub(super) enum Problem {
     UniqueInPart(Part),
     #[error("its keys have no order; declare it as a sorted index")]
     NotSorted,
+    #[error(
+        "NaN is neither less nor greater than a number, so it cannot bound a range; leave that bound out"
+    )]
+    NanBound,
     #[error("expected one value, found {0}")]
     OneValue(usize),
     #[error("expected values for {fields}, found {found} values")]

@@ -194,6 +194,9 @@ impl Index {
     fn bound(&self, bound: Bound<&[IndexValue<'_>]>) -> Result<Bound<Pattern>, IndexError> {
         let (Bound::Included(values) | Bound::Excluded(values)) = bound else { return Ok(Bound::Unbounded) };
         let values = self.convert(values, false)?;
+        if values.iter().any(|value| matches!(value, IndexValue::Float(number) if number.is_nan())) {
+            return Err(Problem::NanBound.of(&self.definition.name));
+        }
         Ok(bound.map(|_| self.pattern(&values)))
     }
 
