@@ -291,8 +291,8 @@ pub mod tools {
 
 pub mod unfilled {
     pub use crate::unfilled::{
-        FieldsByType, Guard, Loss, Need, NextVersion, StoredField, UNFILLED, fields_among, fields_of,
-        filled_fields, refused_losses,
+        FieldsByType, Guard, Loss, Need, NextVersion, StoredField, UNFILLED, field_type, fields_among,
+        fields_of, filled_fields, names_type, refused_losses,
     };
 }
 

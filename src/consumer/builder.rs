@@ -488,6 +488,11 @@ pub trait ConsumerBuilderInternals {
     #[must_use]
     fn needs(self, type_name: &str, path: String, need: Need) -> Self;
 
+    /// Says that a test of the program refuses versions without this type, or with other types for these `fields`.
+    /// Each dotted name has a name of its type, or "" if any will do.
+    #[must_use]
+    fn needs_type(self, type_name: &str, fields: &BTreeMap<String, String>) -> Self;
+
     /// Lets [`wait`](ConsumerBuilder::wait) limit only the wait for a first version, and no download. This is for the
     /// default of a front end.
     #[must_use]
@@ -522,6 +527,11 @@ impl ConsumerBuilderInternals for ConsumerBuilder {
 
     fn needs(self, type_name: &str, path: String, need: Need) -> Self {
         self.field_watch.require(need, |names| names.indexed.insert(type_name, path));
+        self
+    }
+
+    fn needs_type(self, type_name: &str, fields: &BTreeMap<String, String>) -> Self {
+        self.field_watch.require_type(type_name, fields);
         self
     }
 

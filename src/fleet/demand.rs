@@ -15,6 +15,7 @@ use crate::schema::stored_fields::filled_fields;
 use crate::schema::{FieldsByType, Schema};
 use crate::store::Dataset;
 use crate::store::dataset::DatasetInternals;
+use crate::unfilled::{field_type, names_type};
 
 /// How long a writer waits for the reports. It goes on without them.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -43,10 +44,14 @@ pub struct Demand {
     pub failure: Option<String>,
 }
 
-/// The fields for which a program refuses a version.
+/// Why a program refuses a version.
 #[derive(Clone, Debug, Default)]
 pub struct Lacking {
-    /// Their names.
+    /// The types that the version lacks.
+    pub types: BTreeSet<String>,
+    /// The fields that have another type, as in "Item.price as Int64 instead of Float64".
+    pub mistyped: BTreeSet<String>,
+    /// The fields that it lacks in the other types.
     pub fields: BTreeSet<String>,
     /// Whether the program would also refuse a version whose schema has them without values.
     pub needs_values: bool,
@@ -158,7 +163,7 @@ impl Demand {
         reached.uses(&missing)
     }
 
-    /// Returns the programs that will refuse a version with this `schema` and these `unfilled` fields, each with the fields that it lacks.
+    /// Returns the programs that will refuse a version with this `schema` and these `unfilled` fields, each with its reasons.
     #[must_use]
     pub fn refusals(&self, schema: &Schema, unfilled: &FieldsByType) -> BTreeMap<&str, Lacking> {
         let (filled, stored) =
@@ -166,15 +171,28 @@ impl Demand {
         let mut refusals = BTreeMap::<_, Lacking>::new();
         for FieldReader { program, named, .. } in &self.readers {
             let Some(named) = named else { continue };
-            let (needed, present) = (named.needed.without(&filled), named.present.without(&stored));
-            if needed.has_fields() || present.has_fields() {
-                let lacking = refusals.entry(&program[..]).or_default();
-                lacking.needs_values |= needed.has_fields();
-                lacking
-                    .fields
-                    .extend(needed.iter().chain(present.iter()).map(|(_, name)| escaped(name).into_owned()));
+            let lacking = refusals.entry(&program[..]).or_default();
+            let (absent, unwritten) = (named.present.without(&stored), named.needed.without(&filled));
+            let types = named.present.0.keys().chain(named.needed.0.keys());
+            let types = types.filter(|name| schema.find_type(name).is_none());
+            lacking.types.extend(types.map(|name| escaped(name).into_owned()));
+            for (type_name, entry) in absent.iter().chain(unwritten.iter()) {
+                let Some(index) = schema.find_type(type_name) else { continue };
+                let Some((expected, path)) = NamedFields::split_typed(entry) else {
+                    lacking.needs_values |= unwritten.contains(type_name, entry);
+                    lacking.fields.insert(escaped(entry).into_owned());
+                    continue;
+                };
+                if let Some((found, label)) = field_type(schema, schema.record_type(index).structure, path)
+                    && !names_type(expected, &found, &label)
+                {
+                    let found = format!("{found} {label}");
+                    let misfit = format!("{type_name}.{path} as {} instead of {expected}", found.trim_end());
+                    lacking.mistyped.insert(escaped(&misfit).into_owned());
+                }
             }
         }
+        refusals.retain(|_, it| [&it.types, &it.mistyped, &it.fields].iter().any(|names| !names.is_empty()));
         refusals
     }
 

@@ -11,15 +11,26 @@ pub struct NamedFields {
     pub is_partial: bool,
     /// The fields without whose values the consumer refuses a version.
     pub needed: FieldsByType,
-    /// The fields that it only needs to be in the schema, such as those of its indexes.
+    /// The fields that it only needs to be in the schema, such as those of its indexes. It also needs each listed type.
+    /// An entry such as `:Float64 size.cm` demands a type of the field with that dotted name.
     pub present: FieldsByType,
 }
 
 impl NamedFields {
+    /// Returns the entry of `present` that demands a type of a field.
+    pub(crate) fn typed(path: &str, expected: &str) -> String {
+        format!(":{} {path}", expected.replace(' ', ""))
+    }
+
+    /// Returns the type and the dotted name in such an entry.
+    pub(super) fn split_typed(entry: &str) -> Option<(&str, &str)> {
+        entry.strip_prefix(':')?.split_once(' ')
+    }
+
     /// Leaves out fields until the JSON of all lists has at most `limit` bytes.
     pub(super) fn shortened(&self, limit: usize) -> Self {
         let [needed, present] = [&self.needed, &self.present].map(|list| shortened(list, limit / 4));
-        let lists = [&needed, &present].into_iter().filter(|list| list.has_fields());
+        let lists = [&needed, &present].into_iter().filter(|list| !list.0.is_empty());
         let fields = shortened(&self.fields, limit - lists.map(|list| list.to_json().len()).sum::<usize>());
         Self { is_partial: self.is_partial || fields != self.fields, fields, needed, present }
     }

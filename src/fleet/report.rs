@@ -131,7 +131,7 @@ impl Report {
             if named.needed.has_fields() {
                 root.set_needed_fields(named.needed.to_json());
             }
-            if named.present.has_fields() {
+            if !named.present.0.is_empty() {
                 root.set_present_fields(named.present.to_json());
             }
         }

@@ -6,6 +6,7 @@
 //! whether a person has to accept it. The `FieldWatch` of a consumer compares the list with the fields that
 //! its program names.
 
+mod field_types;
 mod losses;
 mod names;
 mod next;
@@ -17,6 +18,7 @@ pub use crate::fields_by_type::{FieldsByType, Need};
 pub use crate::format::UNFILLED;
 pub(crate) use crate::schema::stored_fields::lacking_fields;
 pub use crate::schema::stored_fields::{StoredField, fields_among, fields_of, filled_fields};
+pub use field_types::{field_type, names_type};
 pub use losses::{Guard, Loss, NextVersion, refused_losses};
 pub(crate) use names::{Names, Spelling};
 pub(crate) use next::{Stated, next_list};

@@ -1,6 +1,6 @@
 //! Tells a program which of the fields that it names the served version does not fill (keeps semantics 38).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use super::names::Names;
@@ -22,6 +22,8 @@ struct Watched {
     needed: Names,
     /// Those that it only needs to be in the schema.
     present: Names,
+    /// The types that it needs, each with its [typed fields](NamedFields::typed).
+    typed: FieldsByType,
     /// The fields of generated code that it cannot read as null.
     never_null: FieldsByType,
     served: Option<Served>,
@@ -82,6 +84,15 @@ impl FieldWatch {
             Need::Values => &mut watched.needed,
             Need::Presence => &mut watched.present,
         });
+        watched.is_stale = true;
+    }
+
+    /// Adds a type that the consumer needs. Each of the `fields` has a name of its type, or "" if any will do.
+    pub(crate) fn require_type(&self, type_name: &str, fields: &BTreeMap<String, String>) {
+        let typed = fields.iter().filter(|(_, expected)| !expected.is_empty());
+        let typed = typed.map(|(path, expected)| NamedFields::typed(path, expected));
+        let mut watched = self.locked();
+        watched.typed.merge(FieldsByType::of_type(type_name, typed));
         watched.is_stale = true;
     }
 
@@ -153,7 +164,7 @@ impl Watched {
     fn update(&mut self) -> Option<String> {
         let served = self.served.as_ref().filter(|_| self.is_stale)?;
         self.is_stale = false;
-        if self.names.is_empty() && !served.has_chosen_types {
+        if self.names.is_empty() && self.typed.0.is_empty() && !served.has_chosen_types {
             return None;
         }
         let mut named = self.names.resolve(&served.schema, &served.types);
@@ -163,6 +174,7 @@ impl Watched {
             let resolved = |names: &Names| names.resolve(&served.schema, &served.types).fields;
             named.needed = resolved(&self.needed).iter().collect();
             named.present = resolved(&self.present).without(&named.needed);
+            named.present.merge(self.typed.clone());
             membership.set_named_fields(named);
         }
         let news = self.unfilled.iter().filter(|name| before.binary_search(name).is_err());

@@ -31,9 +31,9 @@ class Acceptance:
         self._thread: int | None = None
 
     @property
-    def required_fields(self) -> dict[str, list[str]]:
-        """The dotted names in `require`, by type."""
-        return {name: list(fields) for name, fields in self._required.items()}
+    def required_fields(self) -> dict[str, dict[str, str]]:
+        """The dotted names in `require` by type, each with the type that the field must have, or ""."""
+        return self._required
 
     @property
     def required_members(self) -> list[tuple[str, list[MemberPath]]]:
@@ -94,7 +94,7 @@ class Acceptance:
             for field, expected in fields.items():
                 if not (found := state.field_type(name, field)):
                     return f"{name} has no field {field}"
-                if expected and not _is_spelled(*found, expected):
+                if expected and not state.has_field_type(name, field, expected):
                     return f"{name}.{field} is {' '.join(found).strip()}, but the program expects {expected}"
                 if state.lacks_values(name, field):
                     remedy = "restore the field in the producer, or remove it from require"
@@ -132,11 +132,3 @@ def _fields(given: Mapping[str, str] | Names) -> dict[str, str]:
 def _misshapen(given: object) -> InvalidError:
     examples = '{"Item": {"price": "Float64"}} or {"Item": ["price"]}'
     return InvalidError(f"require: expected a dict such as {examples}, or classes, found {given!r}")
-
-
-def _is_spelled(stored: str, label: str, text: str) -> bool:
-    """Tells whether a text names the stored type of a field, or its logical type."""
-    lists, spellings = stored.count("List("), [stored]
-    for short in filter(None, [label, label.partition("(")[0], label.replace(",0)", ")")]):
-        spellings += [short, stored + short, "List(" * lists + short + ")" * lists]
-    return text.replace("?", "").replace(" ", "").lower() in map(str.lower, spellings)

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use hollowcast::consumer::ConsumerBuilder;
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::unfilled::StoredField;
-use hollowcast::schema::{FieldKind, Schema, StructIndex, Type};
+use hollowcast::schema::{Schema, StructIndex};
 use pyo3::prelude::*;
 
 use crate::dicts::Dicts;
@@ -76,27 +76,6 @@ impl Verdict {
         // Fails if the consumer is gone.
         let _ = self.0.try_send(objection);
     }
-}
-
-/// Finds a field by its dotted name in files. Returns its stored type, and its logical type or "".
-pub(crate) fn field_type(schema: &Schema, structure: StructIndex, path: &str) -> Option<(String, String)> {
-    let parent = schema.structure(structure);
-    parent.fields.iter().find_map(|field| {
-        let rest = path.strip_prefix(field.shown_name())?;
-        let stored = match &field.kind {
-            FieldKind::Slot { value_type, .. } => value_type.clone(),
-            FieldKind::Group(group) => schema
-                .optional_value(*group)
-                .and_then(|value| value.value_type().cloned())
-                .unwrap_or(Type::Struct(*group)),
-        };
-        if rest.is_empty() {
-            let label = schema.logical(parent, field).map(ToString::to_string);
-            return Some((schema.type_name(&stored), label.unwrap_or_default()));
-        }
-        let Type::Struct(inner) = stored.innermost() else { return None };
-        field_type(schema, *inner, rest.strip_prefix('.')?)
-    })
 }
 
 /// Tells whether one of the fields along a dotted name is `unfilled`.

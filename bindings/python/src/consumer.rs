@@ -42,7 +42,7 @@ struct Options {
     part: Option<(u32, u32)>,
     partial_types: Vec<String>,
     indexes: Vec<Definition>,
-    required_fields: BTreeMap<String, Vec<String>>,
+    required_fields: BTreeMap<String, BTreeMap<String, String>>,
     required_members: Vec<(String, crate::classes::MemberPaths)>,
     /// The fields without whose values `require` refuses a version, each after its type.
     needed_fields: Vec<(String, String)>,
@@ -149,7 +149,9 @@ impl Consumer {
             None => builder.waits_for_download(),
         };
         let builder = builder.settings(options.settings(&location)?).unpacks_lookups();
-        let builder = required.fold(builder, |builder, (name, fields)| builder.name_fields(&name, fields));
+        let builder = required.fold(builder, |builder, (name, fields)| {
+            builder.needs_type(&name, &fields).name_fields(&name, fields.into_keys().collect())
+        });
         let builder = members.fold(builder, |builder, (name, paths)| builder.name_members(&name, paths));
         let builder = builder.listener(meter.clone()).listener(last_refresh.clone());
         let builder = candidates.into_iter().fold(builder, |builder, candidates| candidates.connect(builder));

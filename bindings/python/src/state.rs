@@ -6,6 +6,7 @@ use hollowcast::Part;
 use hollowcast::consumer::StateChange;
 use hollowcast::internal::format::Tags;
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::unfilled;
 use hollowcast::schema::{Type, TypeIndex};
 use hollowcast::state::{Row, Table};
 use hollowcast_records::export::Exporter;
@@ -82,7 +83,13 @@ impl State {
     /// Returns the stored type of the field with a dotted name, and its logical type or "".
     fn field_type(&self, name: &str, path: &str) -> Result<Option<(String, String)>> {
         let schema = self.state.schema();
-        Ok(crate::acceptance::field_type(schema, schema.record_type(self.index(name)?).structure, path))
+        Ok(unfilled::field_type(schema, schema.record_type(self.index(name)?).structure, path))
+    }
+
+    /// Tells whether a text names the type of the field with a dotted name.
+    fn has_field_type(&self, name: &str, path: &str, text: &str) -> Result<bool> {
+        let found = self.field_type(name, path)?;
+        Ok(found.is_some_and(|(stored, label)| unfilled::names_type(text, &stored, &label)))
     }
 
     fn part(&self, name: &str) -> Result<Option<(u32, u32)>> {

@@ -66,6 +66,19 @@ def test_an_undo_that_a_named_consumer_cannot_follow_takes_effect_and_raises(und
     assert hollowcast.open("items")["Item"][1].get("rank") is None
 
 
+@pytest.mark.parametrize("expected", ["Float64", "float64?"])
+def test_a_pin_raises_if_a_named_consumer_requires_another_type_of_a_field(expected, command):
+    hollowcast.publish("prices", [{"id": 1, "price": 1}], type="Item", key="id")
+    hollowcast.publish("prices", [{"id": 1, "price": 1.5}], widen=True)
+    with hollowcast.open("prices", name="shop", require={"Item": {"price": expected}}):
+        deadline = time.monotonic() + 40
+        while "shop" not in str(command("schema", "prices", "--readers")) and time.monotonic() < deadline:
+            time.sleep(0.02)
+        hollowcast.pin("prices", 2)
+        with pytest.raises(hollowcast.ConflictError, match="shop will refuse.*Item.price as Int64"):
+            hollowcast.pin("prices", 1)
+
+
 def test_select_names_its_fields():
     with hollowcast.open("items") as items:
         items["Item"].select("id", "title")

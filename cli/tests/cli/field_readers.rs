@@ -1,5 +1,7 @@
 //! Who reads a field: `schema --readers`, and the readers in warnings, refusals and `status`.
 
+use std::collections::BTreeMap;
+
 use hollowcast::consumer::Memory;
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::unfilled::Need;
@@ -107,6 +109,20 @@ fn a_writer_goes_on_if_it_cannot_read_the_reports() {
     command.arg("1").env("HOLLOWCAST_FLEET", "nonsense://reports");
     let warnings = RunResult::from(command.run_to_end()).succeeds().stderr;
     assert!(warnings.contains("the readers are unknown, because their reports cannot be read"), "{warnings}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pin_fails_if_a_named_consumer_needs_a_lost_type_or_another_type_of_a_field() {
+    let sandbox = published();
+    let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(Memory::Heap);
+    let builder = builder.name("shop").name_fields("Item", vec!["quota".to_owned()]);
+    let builder = builder.needs_type("Item", &BTreeMap::from([("id".to_owned(), "Float64".to_owned())]));
+    let _shop = builder.needs_type("Other", &BTreeMap::new()).start().await.unwrap();
+    tokio::task::block_in_place(|| {
+        until(|| (quota(&sandbox)["readers"] == json!(["shop"])).then_some(()).ok_or_else(String::new));
+        let reasons = ["has no type Other", "without that type", "stores Item.id as", "instead of Float64"];
+        sandbox.run("pin", &["1"]).fails(12, &reasons);
+    });
 }
 
 #[test]

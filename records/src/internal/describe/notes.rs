@@ -52,7 +52,7 @@ pub async fn of_refusals(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Res
     if let Some(failure) = &demand.failure {
         return Err(unknown(failure));
     }
-    let has_needs = |named: &NamedFields| named.needed.has_fields() || named.present.has_fields();
+    let has_needs = |named: &NamedFields| named.needed.has_fields() || !named.present.0.is_empty();
     demand
         .readers
         .retain(|reader| reader.target == version && reader.named.as_deref().is_some_and(has_needs));
@@ -60,22 +60,47 @@ pub async fn of_refusals(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Res
         return Ok(Vec::new());
     }
     let fields = VersionFields::read(dataset, entry, version).await.map_err(|error| unknown(&error))?;
-    let lines = demand.refusals(&fields.schema, &fields.unfilled).into_iter().map(|(program, lacking)| {
-        let (names, program) = (some_names(&Vec::from_iter(lacking.fields)), escaped(program));
+    let mut lines = Vec::new();
+    for (program, lacking) in demand.refusals(&fields.schema, &fields.unfilled) {
         let (lack, remedy) = match lacking.needs_values {
             false if version != entry.latest_version() => (
                 "has no field",
-                format!("run `hollowcast rollback URL {version}`, which keeps the field in the schema, and then `hollowcast unpin URL`"),
+                format!(
+                    "run `hollowcast rollback URL {version}`, which keeps the field in the schema, and then `hollowcast unpin URL`"
+                ),
             ),
-            false => ("has no field", "deploy it without that field, or publish a version that has it".to_owned()),
+            false => {
+                ("has no field", "deploy it without that field, or publish a version that has it".to_owned())
+            }
             true => (
                 "does not populate",
-                "deploy it with that field optional, or publish a corrected version that has the values".to_owned(),
+                "deploy it with that field optional, or publish a corrected version that has the values"
+                    .to_owned(),
             ),
         };
-        format!("{program} will refuse version {version}, which {lack} {names}, and keeps the data that it has; {remedy}")
-    });
-    Ok(lines.collect())
+        let program = escaped(program);
+        for (names, lack, remedy) in [
+            (
+                lacking.types,
+                "has no type",
+                "deploy it without that type, or publish a corrected version that has it",
+            ),
+            (
+                lacking.mistyped,
+                "stores",
+                "deploy it with the stored type, or publish a corrected version with the type that it expects",
+            ),
+            (lacking.fields, lack, remedy.as_str()),
+        ] {
+            if !names.is_empty() {
+                let names = some_names(&Vec::from_iter(names));
+                lines.push(format!(
+                    "{program} will refuse version {version}, which {lack} {names}, and keeps the data that it has; {remedy}"
+                ));
+            }
+        }
+    }
+    Ok(lines)
 }
 
 /// Warns if consumers of a part cannot follow a publication. Programs with a log get this from the producer.
