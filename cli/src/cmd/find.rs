@@ -131,8 +131,9 @@ impl Find {
         filters: Option<&[Condition]>,
     ) -> Result<()> {
         let Some(question) = &self.containing else { return Ok(()) };
+        let other_way = if filters.is_some() { ", or pass --all" } else { "" };
         match periods.iter().find_map(|rule| rule.conflict(type_name, question, filters)) {
-            Some(conflict) => Err(Usage(format!("{}: {conflict}", escaped(question))).into()),
+            Some(conflict) => Err(Usage(format!("{}: {conflict}{other_way}", escaped(question))).into()),
             None => Ok(()),
         }
     }

@@ -84,7 +84,7 @@ impl NoOverlap {
         let filters = filters?;
         let free = equal.iter().find(|field| filters.iter().all(|filter| filter.field != **field))?;
         Some(format!(
-            "several records match, because each {free} has its own periods; add a filter on {free}, or pass --all"
+            "several records match, because each {free} has its own periods; add a filter on {free}"
         ))
     }
 }
