@@ -102,7 +102,8 @@ async fn a_restart_gets_the_current_version_from_a_slow_store_semantics_24() {
 async fn a_restart_gives_up_a_request_that_fails_or_stalls_for_five_seconds_semantics_24() {
     for (versions, part, answer, expected) in [
         (1, "", Answer::Hang, 5),
-        (1, "", Answer::Fail, 2),
+        // The retries end before their limit of two seconds.
+        (1, "", Answer::Fail, 1),
         (1, "LIST", Answer::Hang, 5),
         (0, "GET", Answer::Hang, 5),
         (1, "GET", Answer::Hang, 5),
