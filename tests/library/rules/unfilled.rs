@@ -49,14 +49,28 @@ async fn generated_code_names_its_fields_semantics_38() {
     published(
         producer.cycle(|writer| writer.add::<keys_capnp::item::Owned>(|mut item| item.set_id(1))).await,
     );
-    let refusal = fixture.quiet_consumer().require::<later_capnp::item::Owned>().start().await.err().unwrap();
-    assert!(refusal.to_string().contains("it has no field Item.stock"), "{refusal}");
+    // The field has a default of its own, so the program does not need it.
+    let required = fixture.quiet_consumer().require::<later_capnp::item::Owned>().start().await.unwrap();
+    assert_eq!(required.status().unfilled_fields, ["Item.stock"]);
 
     let consumer = fixture.consumer().await;
     consumer.table::<keys_capnp::item::Owned, u32>().unwrap();
     assert!(consumer.status().unfilled_fields.is_empty());
     consumer.table::<later_capnp::item::Owned, u32>().unwrap();
     assert_eq!(consumer.status().unfilled_fields, ["Item.stock"]);
+}
+
+#[tokio::test]
+async fn generated_code_requires_a_field_that_it_would_read_as_zero_semantics_38() {
+    let fixture = Fixture::new();
+    let city = fields(&[("id", DeclaredType::UInt32), ("name", DeclaredType::Text)]);
+    let only_key = fields(&[("key", DeclaredType::UInt8)]);
+    let earlier = schema(vec![("City", &["id"], city), ("ByByte", &["key"], only_key)]);
+    let mut producer = fixture.producer_builder(earlier).start().await.unwrap();
+    published(producer.cycle(|writer| add(writer, &[(1, "Oslo")])).await);
+    let started = fixture.quiet_consumer().require::<keys_capnp::by_byte::Owned>().start().await;
+    let refusal = started.err().unwrap().to_string();
+    assert!(refusal.contains("it has no field ByByte.value"), "{refusal}");
 }
 
 #[tokio::test]
