@@ -68,8 +68,8 @@ fn a_number_that_nobody_wrote_is_null_in_every_command() {
         let values = text.lines().filter_map(|line| Some(line.split_once("quota: ")?.1));
         values.map(str::to_owned).collect()
     };
-    assert_eq!(changes(printed("diff", &[])), ["7 → null"]);
-    assert_eq!(changes(printed("history", &["1"]))[..3], ["7 → null", "0 → 7", "500 → 0"]);
+    assert_eq!(changes(printed("diff", &[])), ["7 -> null"]);
+    assert_eq!(changes(printed("history", &["1"]))[..3], ["7 -> null", "0 -> 7", "500 -> 0"]);
 
     sandbox.run("set", &["1", "quota=9"]).succeeds();
     assert_eq!(sandbox.run("get", &["1"]).json()["quota"], 9);
@@ -158,7 +158,7 @@ fn the_reader_of_an_index_is_named_everywhere() {
     sandbox
         .run("pin", &["1"])
         .fails(12, &["shop will refuse version 1", "Item.quota", "hollowcast rollback"]);
-    assert_eq!(sandbox.run("status", &["--json"]).json()["target"], 1);
+    assert_eq!(sandbox.run("status", &["--json"]).json()["rings"][0]["version"], 1);
     sandbox.run("unpin", &[]).succeeds();
     let warnings = sandbox.run("rollback", &["1"]).succeeds().stderr;
     assert!(warnings.contains(named), "{warnings}");
