@@ -74,7 +74,7 @@ fn a_wrong_lookup_is_explained() {
         ("--containing low,hihg=1", "did you mean high?"),
         ("--containing low,high=x", "expected an integer"),
         ("--containing codes,name=1", "not in a list"),
-        ("--containing name,name=::1", "fields of the type ip"),
+        ("--containing name,name=::1", "publish with --column name=ip, or"),
         ("--all", "--containing"),
         ("low~=1", "~= is for text"),
         ("nme~=x", "did you mean name?"),
@@ -84,26 +84,25 @@ fn a_wrong_lookup_is_explained() {
 }
 
 #[test]
-fn a_date_that_is_asked_in_a_wrong_way_gets_a_warning() {
+fn a_date_that_is_asked_in_a_wrong_way_is_an_error() {
     let sandbox = Sandbox::new();
     let options = ["--type=Rate", "--key=id", "--column=from=date", "--column=until=date"];
     sandbox.publish("1.csv", "id,from,until\n1,2020-07-01,2020-12-31\n", &options).succeeds();
     let find = |question| sandbox.run("find", &["--containing", question]);
-    find("from,until=2020-12-31T12:00:00Z").fails(4, &["warning: ", "a day without a time"]);
-    find("from=2020-12-31").fails(4, &["warning: ", "from<=2020-12-31"]);
+    find("from,until=2020-12-31T12:00:00Z").fails(2, &["a day without a time"]);
+    find("from=2020-12-31").fails(2, &["from<=2020-12-31"]);
     assert!(!find("from,until=2020-12-31").succeeds().stderr.contains("warning: "));
 }
 
 /// Without the label, 10.0.0.0/8 lacked 10.9.9.9 and 10.1.2.3 contained 10.1.2.30, both in silence.
 #[test]
-fn an_address_among_plain_texts_gets_a_warning() {
+fn an_address_among_plain_texts_is_an_error() {
     let sandbox = Sandbox::new();
     sandbox.publish("1.csv", "id,net\n1,10.0.0.0/8\n2,10.1.2.3\n", &ROUTE[..2]).succeeds();
     let find = |question| sandbox.run("find", &["--containing", question]);
-    for question in ["net=10.9.9.9", "net~=2001:DB8::1"] {
-        find(question).fails(4, &["warning: ", "give the column the type network"]);
+    for question in ["net=10.9.9.9", "net~=2001:DB8::1", "net=10.1.2.30"] {
+        find(question).fails(2, &["give the column the type network"]);
     }
-    assert!(find("net=10.1.2.30").succeeds().stderr.contains("warning: "));
     for question in [r#"net="10.1.2.30""#, "net=10.1.2.3.4"] {
         assert!(!find(question).succeeds().stderr.contains("warning: "), "{question}");
     }

@@ -45,7 +45,8 @@ pub(super) fn check_order(
     fields: &[Path<'_>],
 ) -> Result<(), FilterError> {
     let plain = fields.iter().filter(|path| path.value_type() == Type::Text && path.label().is_none());
-    let columns: Vec<_> = plain.map(Path::column).collect();
+    let mut columns: Vec<_> = plain.map(Path::column).collect();
+    columns.dedup();
     let Some(apparent) = type_of_value(asked).filter(|it| !columns.is_empty() && !it.is_iso_date()) else {
         return Ok(());
     };
