@@ -301,7 +301,9 @@ mod served {
         sandbox.publish("prices.csv", prices, &ROUTE[..2]).succeeds();
         let service = serve(&sandbox, "prices", &[("INTERVAL", "sku+low+high:exclusive")]);
         service.answers("/api/airports/Route?q=at%3E9:30", "--column at=time");
-        service.answers("/api/airports/Route?containing=low,high=5", "write high:exclusive");
+        // An index changes no answer, so this question includes the end.
+        let inclusive = ask(&service, "containing=low,high=5");
+        assert_eq!((&inclusive["matches"], &inclusive["searched"]), (&json!(3), &json!(3)));
         let found = ask(&service, "q=sku=A&containing=low,high:exclusive=5");
         assert_eq!((&found["records"], &found["searched"]), (&json!([{"id": 2}]), &json!(1)));
     }
