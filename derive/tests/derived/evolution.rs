@@ -114,7 +114,7 @@ async fn a_renamed_field_does_not_become_zero() -> Result<()> {
     assert_refused(fixture.publish().all(&renamed).await, &["Item.value.cents", "allow_missing"]);
     assert_unchanged(fixture.publish().all(&items([Aliased { amount: 5 }])).await);
     assert_delta(fixture.publish().allow_missing().all(&renamed).await);
-    assert_eq!(fixture.json().await, r#"{"id":1,"value":{"cents":0,"amount":5}}"#);
+    assert_eq!(fixture.json().await, r#"{"id":1,"value":{"cents":null,"amount":5}}"#);
 
     // The loss is allowed once, until the field is written again.
     assert_delta(fixture.publish().all(&items([Renamed { amount: 6 }])).await);
@@ -172,7 +172,10 @@ async fn an_optional_field_may_be_removed_but_not_renamed() -> Result<()> {
     let fixture = Fixture::new();
     fixture.publish().all(&items([Noted { cents: 5, note: Some("net".into()) }])).await?;
     let renamed = items([Renamed { cents: 5, remark: Some("net".into()) }]);
-    assert_refused(fixture.publish().all(&renamed).await, &["Item.value.note", "null", "allow_missing"]);
+    assert_refused(
+        fixture.publish().all(&renamed).await,
+        &["Item.value.note would lose its values", "allow_missing"],
+    );
     assert_delta(fixture.publish().all(&items([Old { cents: 5 }])).await);
     Ok(())
 }
