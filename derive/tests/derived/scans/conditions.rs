@@ -192,6 +192,8 @@ async fn the_enums_defaults_and_unions_of_a_compiled_schema_are_found() -> Resul
         json!({"id": 3, "int32": 7, "kind": "endless", "first": 9}),
     ];
     records.iter_mut().for_each(|record| record["the sandbox"] = json!({"row": "A"}));
+    // A default reads as null only in a field that no record has, such as `float32`.
+    records[2]["the sandbox"]["column"] = json!(1);
     let schema = Schema::from_code_generator_request(
         include_bytes!("../../../../cli/tests/schemas/everything.bin"),
         &["All"],
@@ -212,7 +214,8 @@ async fn the_enums_defaults_and_unions_of_a_compiled_schema_are_found() -> Resul
         assert_eq!(ids(state, "text", "by \"default\"\n"), [1, 3]);
         let filters =
             ["kind!=wide", "int32<0", "first=null", "second!=two", "text=null", "the sandbox.column=9"];
-        assert_eq!(filters.map(|filter| count(state, &[filter])), [2, 1, 1, 2, 0, 3]);
+        assert_eq!(filters.map(|filter| count(state, &[filter])), [2, 1, 1, 2, 0, 2]);
+        assert_eq!(count(state, &["float32=null"]), 3);
     }
     assert!(packed.read().column_bytes() > 0);
     Ok(())
