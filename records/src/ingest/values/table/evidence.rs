@@ -253,7 +253,7 @@ impl Seen {
         }
         if is_null_among_numbers(text) {
             self.keep(Sort::Null, line, text);
-        } else if is_iso_date(text) {
+        } else if is_iso_date(if expected == Some(Kind::Date) { text.trim_ascii() } else { text }) {
             (self.dates, self.has_iso_date) = (self.dates + 1, true);
         } else if self.add_number(expected, cell, line) || self.add_date(text, line) {
         } else if is_null_word(text) || cell.is_blank() {
