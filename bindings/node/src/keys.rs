@@ -101,7 +101,10 @@ fn write<'c>(
         true
     };
     let (width, is_signed) = match kind {
-        KeyKind::Text => return env.with_utf8(value, write_sized).ok_or(Misfit::Type),
+        KeyKind::Text => {
+            let write_text = |text: &[u8]| write_sized(text) && env.is_well_formed(value, text);
+            return env.with_utf8(value, write_text).ok_or(Misfit::Type);
+        }
         KeyKind::Data => return env.as_bytes(value).map(|data| write_sized(&data)).ok_or(Misfit::Type),
         KeyKind::Bool => {
             bytes.push(&[env.as_boolean(value).ok_or(Misfit::Type)?.into()]);
@@ -225,6 +228,13 @@ impl Owned {
             .map(Self::Plain)
             .or_else(|| env.as_string(value).map(Self::Text))
             .or_else(|| env.as_bytes(value).map(Self::Data));
+        if let Some(Self::Text(text)) = &owned
+            && !env.is_well_formed(value, text.as_bytes())
+        {
+            return Err(Failure::wrong_type(
+                "a string to search for has half of a surrogate pair; cut strings only between characters",
+            ));
+        }
         owned.ok_or_else(|| {
             Failure::wrong_type(
                 "a value to search for must be a string, number, bigint, boolean, Uint8Array or null",

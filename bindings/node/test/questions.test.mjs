@@ -39,3 +39,16 @@ test("a misspelt property of an index or a shape is an error", async (t) => {
   await assert.rejects(dataset.open({ indexes: [index] }), /no option unique/);
   await assert.rejects(dataset.open({ require: [{ name: "Item", field: { price: "Int64" } }] }), /no property field/);
 });
+
+test("half of a surrogate pair is not the replacement character", async (t) => {
+  const ids = ["a\ufffd", `${"b".repeat(300)}\u{1f375}\ufffd`];
+  const dataset = await new Dataset(t).publish("Item", "id", ids.map((id) => ({ id })));
+  const { state } = await dataset.open({ indexes: [{ name: "ids", type: "Item", fields: ["id"] }] });
+  const [items, index] = [state.table("Item"), state.index("ids")];
+  for (const id of ids) {
+    const half = id.replace("\ufffd", "\ud800");
+    assert.deepEqual([items.get(id), index.get(id)], [{ id }, { id }]);
+    assert.deepEqual([items.get(half), items.field("id").get(half), items.has(half)], [undefined, undefined, false]);
+    assert.throws(() => index.get(half), { name: "TypeError", message: /half of a surrogate pair/ });
+  }
+});

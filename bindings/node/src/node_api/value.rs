@@ -226,6 +226,25 @@ impl<'c> Env<'c> {
         Some(read(&long[..length]))
     }
 
+    /// Tells whether a string equals its UTF-8, in which Node.js replaces half of a surrogate pair with U+FFFD.
+    #[inline]
+    pub(crate) fn is_well_formed(self, value: Value<'c>, utf8: &[u8]) -> bool {
+        const FIRST_BYTE_OF_REPLACEMENT: u8 = 0xEF;
+        utf8.is_ascii()
+            || !utf8.contains(&FIRST_BYTE_OF_REPLACEMENT)
+            || self.is_valid_utf16(value, utf8.len())
+    }
+
+    #[cold]
+    fn is_valid_utf16(self, value: Value<'c>, most_units: usize) -> bool {
+        let mut units = vec![0_u16; most_units + 1];
+        // SAFETY: Node.js writes at most as many units as the buffer has.
+        let length = result_of(0, |length| unsafe {
+            sys::napi_get_value_string_utf16(self.0, value.0, units.as_mut_ptr(), units.len(), length)
+        });
+        length.is_some_and(|length| String::from_utf16(&units[..length]).is_ok())
+    }
+
     pub(crate) fn as_string(self, value: Value<'c>) -> Option<String> {
         self.with_utf8(value, |bytes| String::from_utf8_lossy(bytes).into_owned())
     }
