@@ -285,10 +285,9 @@ class _Matcher:
                 self.missing.note(place, member, struct, members)
                 if not member.has_default:
                     reader.absent[member.argument] = None
-        if not reader.steps:
+        if not reader.steps and any(member.attribute in struct.fields for member in members):
             problem = f"{struct.name} has none of the fields of the class {cls.__name__}"
-            is_misnamed = any(member.attribute in struct.fields for member in members)
-            raise InvalidError(f"{problem}: {NAME_ADVICE}" if is_misnamed else problem)
+            raise InvalidError(f"{problem}: {NAME_ADVICE}")
         return reader
 
     def _value(self, hint: Hint, stored: Stored, place: str) -> Convert:
