@@ -130,7 +130,7 @@ impl History {
             key,
             links: &self.links,
             record,
-            manifest: None,
+            manifests: Vec::new(),
             effects: None,
             gap: None,
         })
@@ -214,8 +214,8 @@ pub struct Changes<'h> {
     links: &'h [ManifestLink],
     /// The record in the first of these versions.
     record: VersionRecord,
-    /// The manifest of the version whose change was read last, if it is known.
-    manifest: Option<Manifest>,
+    /// The manifests that were read together with the last change.
+    manifests: Vec<Manifest>,
     /// The changes by the next deltas.
     effects: Option<BoxStream<'h, Result<DeltaEffect>>>,
     gap: Option<Version>,
@@ -225,8 +225,8 @@ pub struct Changes<'h> {
 #[derive(Default)]
 struct DeltaEffect {
     change: KeyChange,
-    /// The manifest of the newer version. `None` if there is no change, or if it cannot be read yet.
-    manifest: Option<Manifest>,
+    /// The manifests of both versions, if there is a change and they can be read.
+    manifests: Vec<Manifest>,
 }
 
 impl<'h> Changes<'h> {
@@ -237,7 +237,6 @@ impl<'h> Changes<'h> {
     pub async fn next(&mut self) -> Result<Option<HistoryEntry>> {
         while let [link, older @ ..] = self.links {
             self.links = older;
-            self.manifest = None;
             let before = match older.first() {
                 Some(parent) => match self.record_before(link, parent).await {
                     Err(error) if matches!(error.downcast_ref(), Some(LoadError::NoRoute { .. })) => {
@@ -282,8 +281,8 @@ impl<'h> Changes<'h> {
 
     /// Returns `None` if retention has deleted the version in the meantime.
     async fn manifest_of(&mut self, link: &ManifestLink) -> Result<Option<Manifest>> {
-        match self.manifest.take() {
-            Some(manifest) => Ok(Some(manifest)),
+        match self.manifests.iter().position(|manifest| manifest.version == link.version) {
+            Some(index) => Ok(Some(self.manifests.swap_remove(index))),
             None => self.history.unless_deleted(link.version, self.history.manifest_of(link).await).await,
         }
     }
@@ -306,9 +305,9 @@ impl<'h> Changes<'h> {
         let effects = self
             .effects
             .get_or_insert_with(|| delta_effects(self.history, link, self.links, &self.type_name, key));
-        let DeltaEffect { change: effect, manifest } =
+        let DeltaEffect { change: effect, manifests } =
             effects.next().await.expect("each delta has an effect")?;
-        self.manifest = manifest;
+        self.manifests = manifests;
         loader.progress().advance(1);
         let schema = effect.schema.map_or_else(|| Arc::clone(&self.record.schema), Arc::new);
         let message = match effect.is_changed {
@@ -405,10 +404,10 @@ fn delta_effects<'h>(
     let total = Some(older.len() as u64);
     history.loader.progress().stage(Stage { name: "searching versions", unit: Unit::Versions, total });
     let (type_name, key) = (Arc::<str>::from(type_name), Arc::<[u8]>::from(key));
-    let links = std::iter::once(link).chain(older).take(older.len()).take_while(|link| !link.is_break());
-    let effects = stream::iter(links).map(move |link| {
+    let links = std::iter::once(link).chain(older).zip(older).take_while(|(link, _)| !link.is_break());
+    let effects = stream::iter(links).map(move |(link, parent)| {
         let (type_name, key) = (Arc::clone(&type_name), Arc::clone(&key));
-        async move { delta_effect(history, link, &type_name, &key).await }
+        async move { delta_effect(history, link, parent, &type_name, &key).await }
     });
     effects.buffered(REQUESTS).boxed()
 }
@@ -417,6 +416,7 @@ fn delta_effects<'h>(
 async fn delta_effect(
     history: &History,
     link: &ManifestLink,
+    parent: &ManifestLink,
     type_name: &str,
     key: &[u8],
 ) -> Result<DeltaEffect> {
@@ -428,12 +428,15 @@ async fn delta_effect(
     if !forward.is_changed && forward.schema.is_none() {
         return Ok(DeltaEffect::default());
     }
-    let (back, manifest) =
-        tokio::join!(loader.key_change(&reverse, type_name, key), history.manifest_of(link));
+    let (back, newer, older) = tokio::join!(
+        loader.key_change(&reverse, type_name, key),
+        history.manifest_of(link),
+        history.manifest_of(parent)
+    );
     let mut change = back?;
     // Only the delta has the records of a new type, and only the reverse delta those of a dropped one.
     change.is_changed |= forward.is_changed;
-    Ok(DeltaEffect { change, manifest: manifest.ok() })
+    Ok(DeltaEffect { change, manifests: [newer, older].into_iter().flatten().collect() })
 }
 
 /// Returns whether a canonical message has these key bytes.
