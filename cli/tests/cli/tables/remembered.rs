@@ -68,7 +68,7 @@ fn quotes_do_not_prove_a_decimal_point() {
 fn the_advice_on_a_word_for_null_keeps_the_remembered_ones() {
     let sandbox = first("1.csv", "id,name,price\n1,-,5\n2,x,6\n", &["--null=-"]).0;
     let later = "id,name,price\n1,-,5\n2,x,?\n";
-    publish(&sandbox, "2.csv", later, &[]).fails(3, &["pass --null 'price=?' and pass --null -"]);
+    publish(&sandbox, "2.csv", later, &[]).fails(3, &["pass --null 'price=?' --null=-"]);
     publish(&sandbox, "2.csv", later, &["--null", "price=?", "--null", "-"]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'name':null,'price':5}{'id':2,'name':'x','price':null}");
 }
