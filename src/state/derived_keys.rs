@@ -135,7 +135,7 @@ impl State {
         let mismatch = || TableMismatch::Key {
             type_name: table.name().to_owned(),
             asked: std::any::type_name::<K>(),
-            declared: format!("{:?}", table.keys().kinds()),
+            declared: table.keys().described(),
         };
         let mut values = SmallVec::<[KeyValue<'_>; 4]>::new();
         for value in &stored {

@@ -160,6 +160,6 @@ pub(crate) fn check_key<K: Key + ?Sized>(type_name: &str, plan: &KeyPlan) -> Res
     if !plan.is_keyless() && kinds.len() == plan.kinds().len() && kinds.iter().zip(plan.kinds()).all(same) {
         return Ok(());
     }
-    let (type_name, declared) = (type_name.to_owned(), format!("{:?}", plan.kinds()));
+    let (type_name, declared) = (type_name.to_owned(), plan.described());
     Err(TableMismatch::Key { type_name, asked: std::any::type_name::<K>(), declared })
 }

@@ -174,7 +174,7 @@ pub(crate) fn natural_key_bytes<'k, K: NaturalKey<'k>>(
         return Err(TableMismatch::Keyless { type_name: table.name().to_owned() });
     }
     if values.as_ref().len() != kinds.len() || !fields.clone().all(|(value, kind)| value.is_of(*kind)) {
-        let (type_name, declared) = (table.name().to_owned(), format!("{kinds:?}"));
+        let (type_name, declared) = (table.name().to_owned(), table.keys().described());
         return Err(TableMismatch::Key { type_name, asked: std::any::type_name::<K>(), declared });
     }
     let mut bytes = KeyBytes::default();

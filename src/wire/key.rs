@@ -192,6 +192,14 @@ impl KeyPlan {
         &self.kinds
     }
 
+    /// Names the key fields with their types, for errors.
+    #[cold]
+    pub(crate) fn described(&self) -> String {
+        let fields = self.fields.iter().zip(&self.kinds);
+        let fields: Vec<_> = fields.map(|(field, kind)| format!("{} ({kind:?})", field.name)).collect();
+        if fields.is_empty() { "its whole records".to_owned() } else { fields.join(" and ") }
+    }
+
     /// Returns whether the type has no key, so that the whole record is its key.
     #[must_use]
     pub fn is_keyless(&self) -> bool {

@@ -88,7 +88,10 @@ async fn natural_keys_are_converted_without_loss_semantics_27() {
     let [shorts, colours, threes] = ["ByShort", "ByEnum", "ByThree"].map(|name| state.records(name).unwrap());
     assert_eq!([-1i64, 65_535, -65_537].map(|key| shorts.get(key).unwrap().is_some()), [true, false, false]);
     assert_eq!(["blue", "red", "pink"].map(|key| colours.get(key).unwrap().is_some()), [true, false, false]);
-    assert_eq!(shorts.get("-1").unwrap_err().to_string(), "type ByShort is keyed by [Int16], not by &str");
+    assert_eq!(
+        shorts.get("-1").unwrap_err().to_string(),
+        "type ByShort is keyed by key (Int16), not by &str"
+    );
     let many = shorts.get_many([65_535i64, -1, 0]).unwrap();
     assert_eq!(many.iter().map(Option::is_some).collect::<Vec<_>>(), [false, true, false]);
     assert_eq!(shorts.get_many(["-1"]).unwrap_err().kind(), ErrorKind::Invalid);

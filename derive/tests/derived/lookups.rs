@@ -42,7 +42,7 @@ async fn indexes_find_and_sort_by_value() -> Result<()> {
     assert_eq!(state.find(Product::TAGS, "tag3")?, products[2..]);
     assert_eq!(state.find(Product::BRAND_PRICE, ("Acme", 100))?, products[..1]);
     assert_eq!(state.get::<Product>((1_u64 << 32) + 1)?, None);
-    assert_refused(state.get::<Product>("1"), &["keyed by [UInt32], not by &str"]);
+    assert_refused(state.get::<Product>("1"), &["keyed by id (UInt32), not by &str"]);
     assert_eq!(testing::consumer::<Product>(&[]).await?.read().find(Product::TAGS, "all")?, []);
     Ok(())
 }
@@ -117,7 +117,7 @@ async fn a_batch_answers_in_the_order_of_its_keys() -> Result<()> {
     let cheap: Vec<Item> = state.all_where("price", ..20.0)?.collect::<Result<_>>()?;
     let kettles: Vec<Item> = state.all_where("title", "Kettle")?.collect::<Result<_>>()?;
     assert_eq!((cheap.len(), cheap[0].price, kettles.len(), kettles[0].price), (1, 19.0, 1, 35.0));
-    assert_refused(state.get_many::<Item>([None, Some(1), None]), &["keyed by [Text], not by"]);
+    assert_refused(state.get_many::<Item>([None, Some(1), None]), &["(Text), not by"]);
     Ok(())
 }
 
