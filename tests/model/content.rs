@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use hollowcast::identifiers::Fingerprint;
 use hollowcast::internal::format::{ManifestReference, Tags};
+use hollowcast::internal::unfilled::FieldsByType;
 
 use super::choices::Choices;
 use super::editions::SchemaForm;
@@ -54,6 +55,7 @@ pub(crate) struct KnownVersion {
     /// Whether the log names a snapshot of the version.
     pub(crate) has_snapshot: bool,
     pub(crate) tags: Tags,
+    pub(crate) unfilled: FieldsByType,
     pub(crate) reference: ManifestReference,
     pub(crate) fingerprint: Fingerprint,
     /// For each type; the default for types that were added later.

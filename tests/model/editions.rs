@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hollowcast::State;
 use hollowcast::dynamic::DynamicStruct;
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::state::{Row, Table};
 
 use super::choices::Choices;
@@ -140,7 +141,8 @@ impl Edition {
         for (number, record_type) in self.shape.types.iter().enumerate() {
             let Some(table) = state.table(&record_type.name) else { continue };
             let place = format!("{} of {place}", record_type.name);
-            let reader = RecordReader::new(state, record_type, expected.growths[number].expect("a type"));
+            let growth = expected.growths[number].expect("a type");
+            let reader = RecordReader::new(state, record_type, growth, &expected.unfilled);
             let records = &expected.content.0[number];
             assert_eq!(table.len(), records.len() as u64, "number of records, {place}");
             assert_eq!(table.fingerprint(), expected.type_fingerprints[number], "fingerprint of {place}");
@@ -174,20 +176,29 @@ struct RecordReader<'s> {
     shape: &'s TypeShape,
     structure: hollowcast::schema::StructIndex,
     width: usize,
+    unfilled: &'s FieldsByType,
 }
 
 impl<'s> RecordReader<'s> {
-    fn new(state: &'s State, shape: &'s TypeShape, growth: Growth) -> Self {
+    fn new(state: &'s State, shape: &'s TypeShape, growth: Growth, unfilled: &'s FieldsByType) -> Self {
         let schema = state.schema();
         let index = schema.find_type(&shape.name).expect("a table has a type");
-        Self { state, shape, structure: schema.record_type(index).structure, width: shape.width(growth) }
+        let structure = schema.record_type(index).structure;
+        Self { state, shape, structure, width: shape.width(growth), unfilled }
     }
 
     fn read(&self, row: Row<'_>) -> Record {
         let mut buffer = hollowcast::state::RowBuffer::new();
         let record = DynamicStruct::new(self.state.schema(), self.structure, buffer.read(row));
-        let values = Value::fields(record).expect("a row of a state can be read");
+        let mut values = Value::fields(record).expect("a row of a state can be read");
         assert_eq!(values.len(), self.width, "fields of {}", self.shape.name);
+        // The model keeps what is stored, and an unfilled field stores its default for null.
+        for (field, value) in self.shape.fields.iter().zip(&mut values[self.shape.key.fields().len()..]) {
+            let name = &self.shape.name;
+            if *value == Value::Null && self.unfilled.contains(name, &format!("{name}.{}", field.name)) {
+                *value = field.absent();
+            }
+        }
         self.shape.trimmed(values)
     }
 }

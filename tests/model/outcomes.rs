@@ -99,6 +99,7 @@ impl Chain {
             is_readable: true,
             has_snapshot,
             tags,
+            unfilled: self.unfilled.clone(),
             reference,
             fingerprint,
             type_fingerprints,

@@ -172,7 +172,7 @@ impl FieldShape {
     }
 
     /// The value of this field in a record that does not set it.
-    fn absent(&self) -> Value {
+    pub(crate) fn absent(&self) -> Value {
         if self.default == 0 { self.kind.zero() } else { Value::UInt(self.default) }
     }
 }

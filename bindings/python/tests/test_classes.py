@@ -262,7 +262,8 @@ def test_objects_are_upserted_beside_deletes_and_other_types():
 
 
 def test_a_class_cannot_publish_an_omitted_column(publish_json):
-    publish_json({"cost": 3, "offers": [{"id": 1, "cost": 2}]}, "--omit=cost", "--omit=offers[].cost")
+    record = {"cost": 3, "offers": [{"id": 1, "cost": 2}]}
+    publish_json(record, "--all-rows", "--omit=cost", "--omit=offers[].cost")
     private, public = dataclass_of(id=int, cost=int), dataclass_of(id=int, co=int)
     for item, column, options in [
         (private(1, 3), "cost", {}),

@@ -217,14 +217,14 @@ def test_require_refuses_an_unfilled_field_that_breaks_a_limit():
     publish({"price": 5, "tags": ["a"]})
     hollowcast.rollback("items", 1)
     for name, field, limit in [
-        ("price", pydantic.PositiveInt, "gt=0"),
-        ("price", pydantic.PositiveInt | None, "gt=0"),
+        ("price", pydantic.PositiveInt, "null"),
         ("tags", (list[str], Field(min_length=1)), "min_length=1"),
     ]:
         with pytest.raises(InvalidError, match=f"Item.{name}: .* {limit}"):
             hollowcast.open("items", require=create_model("Item", **{name: field}))
-    mended = Annotated[pydantic.PositiveInt, pydantic.BeforeValidator(lambda price: price or 1)]
-    cls = create_model("Item", price=mended, tags=(list[str], Field(["b"], min_length=1)))
+    optional = create_model("Item", price=pydantic.PositiveInt | None)
+    assert hollowcast.open("items", require=optional)[optional][1].price is None
+    cls = create_model("Item", price=(pydantic.PositiveInt, 1), tags=(list[str], Field(["b"], min_length=1)))
     assert hollowcast.open("items", require=cls)[cls][1] == cls(price=1)
 
 

@@ -51,7 +51,8 @@ def test_a_number_that_nobody_wrote_is_none_or_an_error():
         assert takes[optional][1] == optional(1, None)
         with pytest.raises(hollowcast.InvalidError, match="Item.price"):
             takes[priced][1]
-        takes.pin(1)
+        hollowcast.pin("prices", 1)
+        assert takes.refresh() == 1
         assert takes[optional][1] == optional(1, None)
 
 
