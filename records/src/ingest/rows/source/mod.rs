@@ -271,6 +271,7 @@ impl Source {
 #[doc(hidden)]
 impl Source {
     /// Reads a data frame from a file in the streaming format of Arrow. This is for the Python package.
+    #[cfg(feature = "columnar")]
     pub fn of_frame(name: String, file: File) -> Result<Self, InputError> {
         Ok(Self { format: Format::Parquet, is_frame: true, ..Self::unrecognised(name, file.into())? })
     }
