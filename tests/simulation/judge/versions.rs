@@ -3,6 +3,7 @@
 use hollowcast::internal::format::{Manifest, Tags};
 use hollowcast::internal::log::LogEntry;
 use hollowcast::internal::store::ObjectName;
+use hollowcast::internal::unfilled::UNFILLED;
 use hollowcast::producer::CycleOptions;
 use hollowcast::{State, Version};
 
@@ -106,6 +107,7 @@ impl Judge {
             is_readable: true,
             has_snapshot: entry.snapshots.iter().any(|snapshot| snapshot.version == version),
             tags: options.tags.clone(),
+            unfilled: UNFILLED.read(&manifest.tags),
             reference,
             fingerprint: manifest.types.iter().map(|summary| summary.fingerprint).sum(),
             type_fingerprints: self.editions.edition(*form).names().iter().map(fingerprint_of).collect(),
