@@ -11,11 +11,11 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::survey::FleetSurveys;
 use crate::identifiers::Version;
 use crate::log::{LogEntry, Tail};
+use crate::schema::field_types::{field_type, names_type};
 use crate::schema::stored_fields::filled_fields;
 use crate::schema::{FieldsByType, Schema};
 use crate::store::Dataset;
 use crate::store::dataset::DatasetInternals;
-use crate::unfilled::{field_type, names_type};
 
 /// How long a writer waits for the reports. It goes on without them.
 const PATIENCE: Duration = Duration::from_secs(10);

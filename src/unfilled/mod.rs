@@ -6,7 +6,6 @@
 //! whether a person has to accept it. The `FieldWatch` of a consumer compares the list with the fields that
 //! its program names.
 
-mod field_types;
 mod losses;
 mod names;
 mod next;
@@ -16,9 +15,9 @@ mod watch;
 
 pub use crate::fields_by_type::{FieldsByType, Need};
 pub use crate::format::UNFILLED;
+pub use crate::schema::field_types::{field_type, names_type};
 pub(crate) use crate::schema::stored_fields::lacking_fields;
 pub use crate::schema::stored_fields::{StoredField, fields_among, fields_of, filled_fields};
-pub use field_types::{field_type, names_type};
 pub use losses::{Guard, Loss, NextVersion, refused_losses};
 pub(crate) use names::{Names, Spelling};
 pub(crate) use next::{Stated, next_list};
