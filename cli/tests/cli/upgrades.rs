@@ -230,8 +230,8 @@ fn an_older_consumer_follows_an_erasure_beside_a_host_that_purges() {
 
 #[test]
 #[ignore = "needs the last release"]
-fn both_releases_share_a_state_directory_and_restart_without_the_store() {
-    for [first, second] in both_ways() {
+fn both_releases_share_a_state_directory_and_the_newer_one_restarts_without_the_store() {
+    for ([first, second], is_upgrade) in both_ways().into_iter().zip([true, false]) {
         // Packed rows need a disk.
         fs::create_dir_all(env!("CARGO_TARGET_TMPDIR")).unwrap();
         let folders = [(); 2].map(|()| tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
@@ -256,8 +256,10 @@ fn both_releases_share_a_state_directory_and_restart_without_the_store() {
             reader.0.terminate();
         }
         fs::remove_dir_all(first.dataset()).unwrap();
-        for (release, name, host) in [(&second, "d", own), (&first, "e", shared), (&second, "f", shared)] {
-            let restarted = Reader::start(release, name, host);
+        // After a downgrade, a host may need the store for its first start; see docs/upgrading.md.
+        let newer = if is_upgrade { &second } else { &first };
+        for (name, host) in [("d", own), ("e", shared)] {
+            let restarted = Reader::start(newer, name, host);
             restarted.serves(12);
             restarted.0.answers("/metrics", "hollowcast_dataset_packed{dataset=\"airports\"} 1");
             restarted.0.answers("/api/airports/Airport?q=turn+12&limit=700", "Airport 12 of turn 12");
