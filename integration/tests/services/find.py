@@ -119,7 +119,7 @@ class Question:
 
     def filters(self):
         def written(value):
-            return value if isinstance(value, str) and value.isalnum() and value != "null" else json.dumps(value, ensure_ascii=False)
+            return value if isinstance(value, str) and value.isalpha() and value.lower() != "null" else json.dumps(value, ensure_ascii=False)
 
         return [field + symbol + written(value) for field, symbol, value in self.conditions]
 
