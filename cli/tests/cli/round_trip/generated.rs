@@ -216,7 +216,7 @@ fn csv(dice: &Dice, rows: &[Value]) -> String {
     let names: std::collections::BTreeSet<&String> =
         rows.iter().flat_map(|row| row.as_object().unwrap().keys()).collect();
     let quoted = |text: &str, always: bool| {
-        let must = always || text.contains([',', '"', '\n', '\r', ' ']);
+        let must = always || text.contains([',', '"', '\n', '\r', ' ', '\t']);
         if must { format!("\"{}\"", text.replace('"', "\"\"")) } else { text.to_owned() }
     };
     let header: Vec<String> = names.iter().map(|name| quoted(name, false)).collect();
