@@ -186,6 +186,7 @@ impl Generated {
         let mut rows = dice.rows(keys, &members);
         if is_flat {
             rows.iter_mut().for_each(remove_empty_texts);
+            keep_texts_from_being_numbers(&mut rows, &members);
         }
         let mut versions = vec![Version { content: write(&dice, &rows), rows: rows.clone() }];
         if dice.one_in(3) {
@@ -199,6 +200,17 @@ impl Generated {
 /// An empty cell of a CSV file is null, with or without quotes.
 fn remove_empty_texts(row: &mut Value) {
     row.as_object_mut().unwrap().retain(|_, value| *value != "");
+}
+
+/// In a CSV file, a column of only `1e5` and `null` is one of numbers, so one of its cells becomes a word.
+fn keep_texts_from_being_numbers(rows: &mut [Value], members: &[(String, Column)]) {
+    for (name, _) in members {
+        if rows.iter().filter_map(|row| row[name].as_str()).all(|text| ["1e5", "null"].contains(&text))
+            && let Some(row) = rows.iter_mut().find(|row| row[name] == "1e5")
+        {
+            row[name] = "plain".into();
+        }
+    }
 }
 
 fn flat(dice: &Dice) -> Vec<(String, Column)> {
