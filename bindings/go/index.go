@@ -16,8 +16,8 @@ import (
 
 // Index finds the records of one version by other fields than their key. A nil Index finds nothing.
 //
-// The values of a search have the forms of [Table.Get], or are floats, or nil for null. A malformed value finds nothing.
-// A record has a key for each element of an indexed list, and is found once for each that matches.
+// The values of a search have the forms of [Table.Get], or are floats, or nil for null. A malformed value finds
+// nothing. A record has a key for each element of an indexed list, and is found once for each that matches.
 //
 // A search panics with [ErrInvalid] if the program asks an index that is not sorted for an order, or passes too many
 // values, too few for an index that is not sorted, or a value of a Go type that its field cannot have.

@@ -205,7 +205,8 @@ func mayBeSpelledOtherwise(given any) bool {
 	}
 }
 
-// appendRespelledKeyField is like appendKeyField, but also takes other spellings, and numbers for decimals and addresses.
+// appendRespelledKeyField is like appendKeyField, but also takes other spellings, and numbers for decimals and
+// addresses.
 func appendRespelledKeyField(key []byte, given any, typ *valueType) ([]byte, bool) {
 	if !typ.hasSpellings() {
 		return appendKeyField(key, given, typ)
