@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use hollowcast::announce::InProcessBus;
 use hollowcast::collections::{MapView, SetView};
 use hollowcast::consumer::Memory;
+use hollowcast::rollout::Staging;
 use hollowcast::{Consumer, Operator, Producer, Schema, Store, Version};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -43,10 +44,11 @@ async fn main() -> Result<()> {
     show("pinned", &consumer).await?;
 
     // The producer can go on publishing. Consumers stay where they are until the pin is released.
-    publish(&mut producer, 0).await?;
+    let fixed = publish(&mut producer, 0).await?;
     show("fixed, but still pinned", &consumer).await?;
 
-    operator.unpin(EVERYONE).await?;
+    // After consumers were sent back, a release names the version that is good.
+    operator.unpin_at(EVERYONE, fixed, Staging::ByPolicy).await?;
     show("released", &consumer).await?;
     producer.stop().await;
     Ok(())

@@ -19,7 +19,7 @@ pub mod prelude {
     pub use crate::fleet::destination::FleetDestination;
     pub use crate::fleet::internals::FleetHome;
     pub use crate::fleet::survey::FleetSurveys;
-    pub use crate::log::entry::rollout::RolloutStateText;
+    pub use crate::log::entry::rollout::{EntryHolds, RolloutStateText};
     pub use crate::log::refusal::RefusalSearch;
     pub use crate::operator::internals::OperatorWarnings;
     pub use crate::producer::builder::ProducerBuilderInternals;
@@ -171,10 +171,10 @@ pub mod loader {
 
 pub mod log {
     pub use crate::log::{
-        AddSnapshot, Bases, Claim, Commit, Decide, Decision, EntryKind, FailureCause, Hold, HoldReason, Log,
-        LogEntry, LogError, Lookback, ManifestReference, Operation, Pin, Place, PublishFailure,
-        PublishOutcome, Refusal, Rollout, RolloutError, RolloutState, SetPolicy, SnapshotReference, Staging,
-        StartRollout, StoredEntry, Tail, TailObject, Target, Unpin, last_entries,
+        AddSnapshot, Bases, Claim, Commit, Decide, Decision, EntryKind, FailureCause, Hold, HoldHistory,
+        HoldReason, Log, LogEntry, LogError, Lookback, ManifestReference, Operation, Pin, Place,
+        PublishFailure, PublishOutcome, Refusal, Release, Rollout, RolloutError, RolloutState, SetPolicy,
+        SnapshotReference, Staging, StartRollout, StoredEntry, Tail, TailObject, Target, Unpin, last_entries,
     };
 
     pub mod liveness {

@@ -5,18 +5,17 @@
 //!
 //! ```no_run
 //! # async fn example() -> hollowcast::Result<()> {
+//! use hollowcast::rollout::Staging;
 //! use hollowcast::{Operator, Version};
 //!
 //! let mut operator = Operator::open("./data/movies", "release desk")?;
 //! operator.pin("", Version(41), "wrong prices in version 42").await?; // "" is everyone
-//! operator.unpin("").await?;
+//! operator.unpin_at("", Version(43), Staging::ByPolicy).await?; // version 43 has the right prices
 //! # Ok(())
 //! # }
 //! ```
 
-mod checked_unpin;
 pub(crate) mod internals;
-mod unpin_warnings;
 
 use std::ffi::OsStr;
 use std::sync::Arc;
@@ -27,19 +26,21 @@ use futures::FutureExt;
 use crate::announce::Bus;
 use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result};
-use crate::identifiers::Version;
+use crate::identifiers::{Nonce, Version};
 use crate::loader::{Chain, VersionName};
 use crate::log::{
-    Announcer, Decide, Decision, IfLoadable, Log, LogError, Operation, Pin, Plan, RolloutError, RolloutState,
-    SetPolicy, Staging, StartRollout, Unpin, parse_ring,
+    Announcer, Decide, Decision, IfLoadable, Log, LogError, Operation, Pin, Plan, Release, RolloutError,
+    RolloutState, SetPolicy, Staging, StartRollout, Unpin, parse_ring,
 };
 pub use crate::log::{EntryKind, Hold, HoldReason, LogEntry, ManifestReference, SnapshotReference, Target};
 use crate::store::Dataset;
 use crate::store::dataset::DatasetInternals;
-use checked_unpin::refusal_of_unpin;
 
 /// How far a time may be ahead of this host's clock, which may be behind the producer's.
 const CLOCK_SKEW: Duration = Duration::from_secs(5 * 60);
+
+/// The most times that an unpin reads the history of a hold, because the log has changed meanwhile.
+const UNPIN_ROUNDS: u32 = 64;
 
 /// Pins and releases the consumers of a dataset (keeps R8, semantics 21).
 pub struct Operator {
@@ -75,7 +76,8 @@ impl Operator {
 
     /// Returns the number of the version that `name` stands for in a pin or a rollback.
     ///
-    /// Unlike [`Chain::resolve`], it does not lead to a version that was taken back, unless `name` is its number.
+    /// Unlike [`Chain::resolve`], it does not lead to a version that was taken back, unless `name` is its number. A time
+    /// stands for the version that consumers had then.
     ///
     /// # Errors
     /// `Invalid` for a time that is more than five minutes ahead; `Conflict` if a time or `latest` names a version
@@ -142,40 +144,56 @@ impl Operator {
         self.add_pin(ring, version, why, true).await
     }
 
-    /// Releases the consumers of `ring`. They go to the newest version, under a policy by a rollout.
+    /// Releases the consumers of `ring`, unless that could give them withdrawn data. They go to the newest version,
+    /// under a policy by a rollout.
     ///
-    /// The program's log gets a warning if the last publication was refused, or if nothing has been published since
-    /// the pin sent consumers back.
+    /// This works if they serve the records of the newest version, if the pin has frozen the version that was the
+    /// newest, if only one version waits for its review, and for a ring that only joins the others. Any other hold
+    /// needs [`Operator::unpin_at`].
     ///
     /// # Errors
     /// `NotFound` if the dataset does not exist, or if the ring has no target of its own; `Conflict` if a rollout holds it,
-    /// or if the newest version was taken back or has the same records as one that was.
+    /// or if a version must be named.
     pub async fn unpin(&mut self, ring: &str) -> Result<OperatorOutcome> {
         self.unpin_with(ring, Staging::ByPolicy).await
     }
 
     /// Releases a ring like [`Operator::unpin`], by a plan or at once. Releasing everyone at once ends a rollout.
     ///
-    /// [`Staging::Now`] also releases a version that was taken back, with a warning in the program's log.
-    ///
     /// # Errors
     /// As [`Operator::unpin`].
     pub async fn unpin_with(&mut self, ring: &str, staging: Staging) -> Result<OperatorOutcome> {
-        let (chain, ring) = (Chain::read(self.log.tail()).await?, parse_ring(ring)?);
-        let outcome = self.remove_pin(&chain, &ring, None, staging).await?;
+        self.release(ring, None, None, staging).boxed().await
+    }
+
+    /// Declares `version` good, and ends the pin, the abort or the review that holds `ring`. Its consumers then follow
+    /// the newest version, which may be a later one.
+    ///
+    /// If the newest version was taken back, the program's log gets a warning.
+    ///
+    /// # Errors
+    /// As [`Operator::unpin`]; `Conflict` if `version` is older than the one that was the newest when the hold began,
+    /// or is not the newest during a review.
+    pub async fn unpin_at(
+        &mut self,
+        ring: &str,
+        version: Version,
+        staging: Staging,
+    ) -> Result<OperatorOutcome> {
+        let outcome = self.release(ring, Some(version), None, staging).boxed().await?;
         if outcome.is_new {
-            self.warn_unless_corrected(&ring, chain.entry(), &outcome.entry).boxed().await;
+            let chain = Chain::at(self.log.dataset(), outcome.entry.clone());
+            self.warn_if_taken_back(&chain, outcome.entry.latest_version()).await;
         }
         Ok(outcome)
     }
 
-    /// Releases a ring at once, but only if it is held for the reason `why`.
+    /// Releases a ring like [`Operator::unpin`], but at once, and only if it is held for the reason `why`.
     ///
     /// # Errors
     /// As [`Operator::unpin`].
     pub async fn unpin_if_held(&mut self, ring: &str, why: &str) -> Result<OperatorOutcome> {
-        let (chain, ring) = (Chain::read(self.log.tail()).await?, parse_ring(ring)?);
-        self.remove_pin(&chain, &ring, Some(why.to_owned()), Staging::Now).await
+        self.release(ring, None, Some(why.to_owned()), Staging::Now).boxed().await
     }
 
     /// Sets the plan that every commit follows, or removes it. An active rollout keeps its plan.
@@ -195,19 +213,9 @@ impl Operator {
     /// `Conflict` unless a version was held back or taken back; `Invalid` if there is no plan.
     pub async fn start_rollout(&mut self, plan: Option<Plan>) -> Result<OperatorOutcome> {
         let chain = Chain::read(self.log.tail()).await?;
-        let newest = chain.entry().latest_version();
-        let started = self.append(&StartRollout { dataset: chain.entry().dataset, plan }).await;
-        let is_pinned =
-            |error: &Error| matches!(error.downcast_ref(), Some(LogError::Rollout(RolloutError::Pinned(_))));
-        if started.is_ok() {
-            self.warn_if_taken_back(&chain, newest).await;
-        } else if started.as_ref().is_err_and(is_pinned)
-            && let Some(found) = chain.taken_back(newest).await?
-        {
-            // The usual advice, an unpin with a plan, would be refused.
-            return Err(refusal_of_unpin(found, "", chain.entry()));
-        }
-        started
+        let started = self.append(&StartRollout { dataset: chain.entry().dataset, plan }).await?;
+        self.warn_if_taken_back(&chain, chain.entry().latest_version()).await;
+        Ok(started)
     }
 
     /// Gives the version on trial to the next ring, without wait and checks. A halted rollout runs again.
@@ -227,6 +235,8 @@ impl Operator {
     }
 
     /// Returns all rings to the version before the rollout. This also works after its end, as long as everyone has its version.
+    ///
+    /// All later versions wait for [`Operator::unpin_at`] or [`Operator::start_rollout`].
     ///
     /// # Errors
     /// As [`Operator::promote`]; `NotFound` if the rollout is done and the version before is no longer kept.
@@ -251,7 +261,7 @@ impl Operator {
 
     async fn decide(&mut self, decision: Decision, why: &str) -> Result<OperatorOutcome> {
         let seen = self.tail().await?;
-        let decide = Decide::on(&seen, decision, self.log.writer(), why)?;
+        let decide = Decide { is_by_person: true, ..Decide::on(&seen, decision, self.log.writer(), why)? };
         // The log keeps the way back only while the rollout is active.
         let done = seen.rollout.as_ref().filter(|rollout| rollout.state == RolloutState::Done);
         let Some(before) = done.map(|rollout| rollout.before).filter(|_| decision == Decision::Back) else {
@@ -300,23 +310,27 @@ impl Operator {
         }
     }
 
-    async fn remove_pin(
+    /// Appends a [`Release`]. The history of the hold is read only if the tail alone does not allow it.
+    async fn release(
         &mut self,
-        chain: &Chain,
         ring: &str,
+        good: Option<Version>,
         only: Option<String>,
         staging: Staging,
     ) -> Result<OperatorOutcome> {
-        let unpin = Unpin { dataset: chain.entry().dataset, ring: ring.to_owned(), only, staging };
-        if unpin.staging != Staging::Now || unpin.only.is_some() {
-            return self.unpin_unless_taken_back(chain, unpin).boxed().await;
+        let unpin = Unpin { dataset: self.tail().await?.dataset, ring: parse_ring(ring)?, only, staging };
+        let mut release = Release { unpin, good, history: None };
+        for _ in 0..UNPIN_ROUNDS {
+            match self.append(&release).await {
+                Err(error) if is_unconfirmed(&error) => {}
+                result => return result,
+            }
+            let chain = Chain::read(self.log.tail()).await?;
+            release.history = Some(chain.hold_history(&release.unpin.ring, good).await?);
+            // Only a refusal for the tail whose history is known is final.
+            release.apply(Some(chain.entry()), Nonce::default())?;
         }
-        let outcome = self.append(&unpin).await?;
-        let version = outcome.entry.target(&unpin.ring).version();
-        if outcome.is_new && version != chain.entry().target(&unpin.ring).version() {
-            self.warn_if_taken_back(chain, version).await;
-        }
-        Ok(outcome)
+        Err(LogError::Contention { rounds: UNPIN_ROUNDS }.into())
     }
 
     async fn tail(&mut self) -> Result<LogEntry> {
@@ -328,4 +342,8 @@ impl Operator {
         self.announcer.tell(self.log.tail()).await;
         Ok(OperatorOutcome { is_new: appended.entry.is_some(), entry: appended.tail })
     }
+}
+
+fn is_unconfirmed(error: &Error) -> bool {
+    matches!(error.downcast_ref(), Some(LogError::Rollout(RolloutError::Unconfirmed { .. })))
 }

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
 use hollowcast::consumer::{Refresh, RefreshRoute};
+use hollowcast::rollout::Staging;
 use hollowcast::{Operator, Version};
 use hollowcast_measure::dataset::{CHANGED, Setup, consumer};
 use hollowcast_measure::generator::Movie;
@@ -37,9 +38,9 @@ pub async fn measure(options: &Options, folder: &Path, report: &mut Report) -> a
     let mut operator = Operator::new(&setup.dataset, "bench");
     let (mut by_operator, mut by_consumer) = (Figures::new(), Figures::new());
     for _ in 0..TURNS {
-        operator.pin("", Version(1), "").await?;
+        let newest = operator.pin("", Version(1), "").await?.entry.latest_version();
         by_operator.add(consumer.refresh()).await?;
-        operator.unpin("").await?;
+        operator.unpin_at("", newest, Staging::ByPolicy).await?;
         by_operator.add(consumer.refresh()).await?;
         by_consumer.add(consumer.pin(Version(1))).await?;
         by_consumer.add(consumer.unpin()).await?;

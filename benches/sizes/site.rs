@@ -11,6 +11,7 @@ use hollowcast::identifiers::{ContentHash, Nonce};
 use hollowcast::internal::loader::Chain;
 use hollowcast::internal::log::{LogEntry, Tail};
 use hollowcast::producer::ProducerBuilder;
+use hollowcast::rollout::Staging;
 use hollowcast::tools::{History, HistoryOptions, VerifyOptions, verify};
 use hollowcast::{Dataset, Operator, Producer, Retention, RetentionPolicy, Version};
 use hollowcast_measure::dataset::{consumer, published};
@@ -160,7 +161,7 @@ impl Site {
             tail = next.encode()?;
             fs::write(self.folder.join("dataset").join(tail.entry.name().to_string()), &tail.bytes)?;
         }
-        operator.unpin("").await?;
+        operator.unpin_at("", tail.entry.latest_version(), Staging::ByPolicy).await?;
         Ok(())
     }
 

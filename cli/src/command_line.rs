@@ -61,6 +61,7 @@ const EXIT_STATUS: &str = "Exit status:
   8 and 9: see `rollout run --help`
   10 and 11: see `status --help`
   12: see `pin --help`
+  13: published, but an abort or a rollback holds the version until `unpin`
 
 Examples:
   hollowcast demo

@@ -8,6 +8,7 @@ use futures::future::try_join;
 use hollowcast::consumer::Memory;
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::loader::{Chain, Loaded, VersionLoader, VersionName};
+use hollowcast::internal::log::LogEntry;
 use hollowcast::internal::prelude::*;
 use hollowcast::schema::TypeFilter;
 use hollowcast::state::Table;
@@ -16,7 +17,7 @@ use hollowcast::{Dataset, Error, ErrorKind, Operator, State, Version};
 use crate::arguments::{Common, DatasetUrl};
 use crate::describe::holds::DEFAULT_RING;
 use crate::describe::mirrors::warn_if_stopped;
-use crate::describe::report_reading_ahead;
+use crate::describe::{notes, report_reading_ahead};
 use crate::exit::{NotFound, Usage};
 use crate::output::message;
 use crate::progress::bars;
@@ -73,11 +74,41 @@ impl Session {
         let version = resolve(&chain, name.unwrap_or(VersionName::Latest)).await?;
         Ok(self.loader.load(&chain, Some(version), None).await?.for_reading())
     }
+
+    /// Loads the version `name`, or for `None` the one that consumers without a ring get (keeps semantics 21).
+    pub(crate) async fn load_served(&self, name: Option<VersionName>) -> Result<Loaded> {
+        let chain = self.chain().await?;
+        let version = match name {
+            Some(name) => Some(resolve(&chain, name).await?),
+            None => served_version(chain.entry())?,
+        };
+        Ok(self.loader.load(&chain, version, None).await?)
+    }
+}
+
+/// Returns the version that consumers get, with a message, unless it is the newest one.
+fn served_version(entry: &LogEntry) -> Result<Option<Version>> {
+    let (served, newest) = (entry.target(DEFAULT_RING).version(), entry.latest_version());
+    if served == newest {
+        return Ok(None);
+    }
+    notes::of_holds(entry).into_iter().for_each(message);
+    let advice = format!("pass --version latest to read version {newest}");
+    if served.is_none() {
+        return Err(NotFound(format!("no version is released to consumers yet; {advice}")).into());
+    }
+    message(format_args!("reading version {served}, which consumers get; {advice}"));
+    Ok(Some(served))
 }
 
 /// Returns the number of a version. For a time and for `previous`, a message shows how it was understood.
 pub(crate) async fn resolve(chain: &Chain, name: VersionName) -> Result<Version> {
-    let version = explained(name, chain.resolve(name).await?);
+    let version = chain.resolve(name).await?;
+    if let VersionName::At(_) = name {
+        message(format_args!("version {version} is the newest that was published by {name}"));
+        return Ok(version);
+    }
+    explained(name, version);
     let everyone = chain.entry().target(DEFAULT_RING);
     if name == VersionName::Previous && everyone.is_pinned() && everyone.version() < version {
         warn(&format!(
@@ -88,12 +119,10 @@ pub(crate) async fn resolve(chain: &Chain, name: VersionName) -> Result<Version>
     Ok(version)
 }
 
-/// Returns `version`, after a message on how `name` was understood, unless that is obvious.
+/// Returns the `version` that consumers are to get, after a message on how `name` was understood, unless that is obvious.
 pub(crate) fn explained(name: VersionName, version: Version) -> Version {
     match name {
-        VersionName::At(_) => {
-            message(format_args!("version {version} is the newest that was published by {name}"));
-        }
+        VersionName::At(_) => message(format_args!("consumers had version {version} at {name}")),
         VersionName::Previous => message(format_args!("the previous version is {version}")),
         _ => {}
     }

@@ -50,6 +50,9 @@ class Trial:
             if fields_of(columns).keys() - self.newest.fields.keys():
                 self.authors.add(kind)
             self.add(self.newest.after(columns, records), outcome)
+            if not self.pinned and any("rolls back" in step for step in self.steps):
+                # A rollback holds the complete version after it.
+                assert self.site.outcome("unpin", self.url, "latest").is_published
         else:
             self.said = outcome.said
             # A writer may refuse the first loss that it finds.
@@ -97,7 +100,7 @@ class Trial:
 
     def unpin(self) -> None:
         self.steps.append("unpin")
-        assert self.site.outcome("unpin", self.url).is_published
+        assert self.site.outcome("unpin", self.url, "latest").is_published
         self.pinned = 0
 
     def restart_readers(self) -> None:

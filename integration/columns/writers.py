@@ -13,6 +13,8 @@ from probes import DEADLINE_SECONDS, Probe
 
 # The exit status of a pin or rollback that has taken effect, although a named consumer will refuse it.
 SOME_REFUSE = 12
+# The exit status of a publish whose version an abort or a rollback keeps from consumers.
+WITHHELD = 13
 
 
 class Outcome(NamedTuple):
@@ -42,7 +44,7 @@ class Site:
     def outcome(self, *arguments: str) -> Outcome:
         done = self.run(*arguments)
         status = done.returncode
-        assert status in (0, 3, SOME_REFUSE), f"{arguments} has the exit status {status}: {done.stderr}"
+        assert status in (0, 3, SOME_REFUSE, WITHHELD), f"{arguments} exits with {status}: {done.stderr}"
         return Outcome(status != 3, done.stderr)
 
     def ask(self, language: str, *words: str) -> Outcome:

@@ -167,7 +167,9 @@ def changes(trial: Trial) -> None:
     trial.run("rollback", "4")
     trial.check(6, ["Item"])
     struct.fields[1] = Field("n", "Text")
-    step(7, [r | {"n": "text"} for r in second], "--accept-break")
+    trial.publish([struct], {"Item": [r | {"n": "text"} for r in second]}, "--accept-break", "--hold-back")
+    trial.run("unpin")
+    trial.check(7, ["Item"])
     trial.check(6, ["Item"], "pin")
 
 

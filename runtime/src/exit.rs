@@ -40,6 +40,8 @@ pub const TAKEN_BACK: u8 = 8;
 pub const HELD: u8 = 9;
 /// A pin or a rollback has taken effect, but a named consumer will refuse its version.
 pub const NOT_FOLLOWED: u8 = 12;
+/// The version is published, but an abort or a rollback keeps it from consumers.
+pub const WITHHELD: u8 = 13;
 
 /// An error in the command line.
 #[derive(Debug, thiserror::Error)]

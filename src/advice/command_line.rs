@@ -91,7 +91,6 @@ fn words(advice: &Advice) -> Words {
         Advice::NullWord(word) => pass("--null", word),
         Advice::Omit(column) => pass("--omit", column),
         Advice::Parts(count) => format!("pass --parts {count}").into(),
-        Advice::PinRing { ring, version } => format!("run `hollowcast pin URL {version} --ring {ring}`").into(),
         Advice::PublishHeldBack => "publish with `--hold-back`".into(),
         Advice::PublishWithPlan => "run `hollowcast publish --plan`".into(),
         Advice::QuotedEscapes => Words::Option("--quoted-escapes", None),
@@ -111,8 +110,12 @@ fn words(advice: &Advice) -> Words {
         Advice::SkipLines(lines) => pass("--skip-lines", &lines.to_string()),
         Advice::Thousands => Words::Option("--thousands", None),
         Advice::TrustFile => "pass --trust or set HOLLOWCAST_TRUST".into(),
+        Advice::Unpin { ring, version } => match ring.as_str() {
+            "" => format!("run `hollowcast unpin URL {version}`").into(),
+            ring => format!("run `hollowcast unpin URL {version} --ring {ring}`").into(),
+        },
         Advice::UnpinNow => "run `hollowcast unpin --now`".into(),
-        Advice::UnpinWithPlan => "run `hollowcast unpin --plan`".into(),
+        Advice::UnpinWithPlan => "run `hollowcast unpin URL VERSION --plan`".into(),
         Advice::WaitOrTakeOver => "wait for it (`--wait`), or take over (`--take-over`)".into(),
         Advice::Widen { column, to } => format!(
             "pass --widen with all records to make the field {to} (in a first version: --column {}={to})",

@@ -127,13 +127,6 @@ pub enum Advice {
     Omit(String),
     /// Publish with this number of parts.
     Parts(u32),
-    /// Pin one ring.
-    PinRing {
-        /// The ring.
-        ring: String,
-        /// The version that it is to get.
-        version: Version,
-    },
     /// Publish a version that consumers do not get yet.
     PublishHeldBack,
     /// Publish a version with the plan of a rollout.
@@ -169,6 +162,13 @@ pub enum Advice {
     Thousands,
     /// Name the trust file.
     TrustFile,
+    /// Declare a version good, and release a ring.
+    Unpin {
+        /// The ring; "" for everyone.
+        ring: String,
+        /// The version.
+        version: Version,
+    },
     /// Release all consumers at once, whatever a rollout says.
     UnpinNow,
     /// Release pinned consumers by the plan of a rollout.

@@ -119,8 +119,10 @@ impl Consumer {
         let hold = self.hold()?;
         let (deed, remedy) = match hold.reason {
             HoldReason::RollingOut => return None,
-            HoldReason::Pinned => ("pinned it", "release it with `hollowcast unpin`"),
-            HoldReason::HeldBack => ("held a newer version back", "release it with `hollowcast unpin`"),
+            HoldReason::Pinned => ("pinned it", "release it with `hollowcast unpin URL VERSION`"),
+            HoldReason::HeldBack => {
+                ("held a newer version back", "release it with `hollowcast unpin URL VERSION`")
+            }
             HoldReason::Halted => ("halted a rollout", "see `hollowcast rollout status`"),
             HoldReason::TakenBack => {
                 ("aborted the rollout of a newer version", "see `hollowcast rollout status`")

@@ -2,6 +2,7 @@
 
 mod adopted;
 mod gaps;
+mod held;
 mod named;
 mod pages;
 mod previous;
@@ -24,8 +25,6 @@ use crate::log::{LogEntry, LogError, Tail};
 use crate::store::web::WebDataset;
 use crate::store::{Dataset, REQUESTS};
 pub use pages::{ListedVersion, VersionPages};
-pub(crate) use taken_back::RolloutHistory;
-pub(crate) use taken_back::TakenBack;
 
 /// Maximum number of tries of work that retention overtakes.
 const TRIES: u32 = 8;

@@ -40,8 +40,6 @@ use tempfile::TempDir;
 pub(crate) use blob::Blob;
 pub(crate) use blob::BlobError;
 pub use chain::Chain;
-pub(crate) use chain::RolloutHistory;
-pub(crate) use chain::TakenBack;
 pub use chain::{ListedVersion, VersionPages};
 pub use cold_start::try_cold_start;
 pub(crate) use compaction::{COMPACTION_RETRY, DueTables, catch_panic};

@@ -153,6 +153,21 @@ pub struct Hold {
     pub why: String,
 }
 
+impl Hold {
+    /// The beginning of the explanation by which all releases recognise [`Hold::after_rollback`].
+    const AFTER_ROLLBACK: &str = "complete records follow the rollback to version ";
+
+    /// The hold of a complete version that directly follows the rollback to `restored`.
+    pub(crate) fn after_rollback(by: String, restored: Version) -> Self {
+        Self { reason: HoldReason::HeldBack, by, why: format!("{}{restored}", Self::AFTER_ROLLBACK) }
+    }
+
+    /// Whether a rollback has caused this hold, and nobody has asked for it.
+    pub(crate) fn follows_rollback(&self) -> bool {
+        self.reason == HoldReason::HeldBack && self.why.starts_with(Self::AFTER_ROLLBACK)
+    }
+}
+
 /// The kind of a [`Hold`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum HoldReason {
@@ -277,6 +292,15 @@ impl LogEntry {
     /// Returns the version at which everyone is pinned, apart from rings with a pin of their own.
     pub(crate) fn pinned_version(&self) -> Option<Version> {
         Some(self.target("")).filter(|everyone| everyone.is_pinned()).map(Target::version)
+    }
+
+    /// Returns the version at which everyone stays because a person has pinned, aborted or rolled back.
+    pub(crate) fn fallback_version(&self) -> Option<Version> {
+        let everyone = self.target("");
+        let hold = everyone.hold.as_ref()?;
+        let is_aborted =
+            hold.reason == HoldReason::TakenBack && self.rollout.as_ref().is_some_and(|last| last.holds_back);
+        (everyone.is_pinned() || is_aborted || hold.follows_rollback()).then(|| everyone.version())
     }
 
     /// Returns the target of a consumer: that of its named ring, else that of the smallest share that contains its place.

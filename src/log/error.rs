@@ -234,8 +234,19 @@ pub enum RolloutError {
     Pinned(Version),
     /// A rollout is running or halted.
     Active(String),
-    /// The rings are held because a rollout was taken back.
+    /// The version was taken back, and was not named by its number.
     TakenBack(Version),
+    /// An unpin could release withdrawn data.
+    Unconfirmed {
+        /// The ring.
+        ring: String,
+        /// The version at which it is held.
+        served: Version,
+        /// The version that it would get.
+        newest: Version,
+        /// The version that the unpin has named, if any.
+        too_old: Option<Version>,
+    },
     /// The rollout has ended.
     Over(String),
     /// Another decision was first (rule R11).
@@ -264,12 +275,23 @@ impl RolloutError {
                     format!("{rollout}; move it with `hollowcast rollout promote` or `rollout back`, or ");
                 Message::new(facts) + Advice::UnpinNow + " to give everyone the newest version"
             }
-            Self::TakenBack(version) => {
-                let facts = format!(
-                    "version {version} was aborted; publish a corrected version, try the newest version with \
-                     `hollowcast rollout start`, or "
-                );
-                Message::new(facts) + Advice::UnpinNow + " to give it to everyone"
+            Self::TakenBack(version) => Message::new(format!("version {version} was aborted")),
+            Self::Unconfirmed { ring, served, newest, too_old } => {
+                let who = match ring.as_str() {
+                    "" => "consumers stay".to_owned(),
+                    ring => format!("ring {ring} stays"),
+                };
+                let reason = match too_old {
+                    Some(named) => format!("the hold also concerns versions after version {named}"),
+                    None => format!("nobody has declared version {newest} good"),
+                };
+                let compare = match served.is_none() {
+                    true => format!("export URL --version {newest}"),
+                    false => format!("diff URL {served} {newest}"),
+                };
+                Message::new(format!(
+                    "{who} at version {served}, because {reason}; check it with `hollowcast {compare}`, and if version {newest} is good, "
+                )) + Advice::Unpin { ring: ring.clone(), version: *newest }
             }
             Self::Over(rollout) => Message::new(format!(
                 "{rollout} already; `hollowcast rollout start` begins another one, and `hollowcast pin` moves everyone to a version"

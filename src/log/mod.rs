@@ -84,7 +84,8 @@ pub use operations::Bases;
 pub(crate) use operations::IfLoadable;
 pub(crate) use operations::RaiseFloor;
 pub use operations::{
-    AddSnapshot, Claim, Commit, Decide, Decision, Operation, Pin, SetPolicy, StartRollout, Unpin,
+    AddSnapshot, Claim, Commit, Decide, Decision, HoldHistory, Operation, Pin, Release, SetPolicy,
+    StartRollout, Unpin,
 };
 pub(crate) use ownership::Ownership;
 pub use plan::{Plan, Stage, Staging};

@@ -1,6 +1,7 @@
 //! The plan of a rollout: its rings in their order, their waits, and the checks that judge them.
 
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -19,10 +20,28 @@ const LIMIT: usize = 16;
 /// assert_eq!(plan.stages()[1].wait.as_secs(), 20 * 60);
 /// # Ok::<(), hollowcast::Error>(())
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+///
+/// Without [`Plan::with_checks`], a plan gets the checks of the dataset's policy, or else the check `reports`.
+#[derive(Clone, Debug)]
 pub struct Plan {
     stages: Vec<Stage>,
     checks: Vec<String>,
+    /// Whether the checks were stated. This is not stored, and comparisons ignore it.
+    has_own_checks: bool,
+}
+
+impl PartialEq for Plan {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.stages, &self.checks) == (&other.stages, &other.checks)
+    }
+}
+
+impl Eq for Plan {}
+
+impl Hash for Plan {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.stages, &self.checks).hash(state);
+    }
 }
 
 /// A ring of a [`Plan`].
@@ -42,7 +61,7 @@ pub enum Staging {
     ByPolicy,
     /// By this plan. A version that has to wait for a rollout goes by the policy instead, or else by the plan of that rollout.
     Plan(Plan),
-    /// At once, whatever the policy. This ends a rollout.
+    /// At once, whatever the policy. This ends a rollout, but no pin, abort or review.
     Now,
 }
 
@@ -75,7 +94,13 @@ impl Plan {
             );
             return Err(Error::new(ErrorKind::Invalid, message));
         }
-        Ok(Self { checks, ..self })
+        Ok(Self { checks, has_own_checks: true, ..self })
+    }
+
+    /// Takes the checks of the plan that this one replaces, unless it has its own.
+    pub(super) fn inheriting(self, replaced: Option<&Self>) -> Self {
+        let inherited = replaced.filter(|_| !self.has_own_checks).map(|replaced| replaced.checks.clone());
+        Self { stages: self.stages, checks: inherited.unwrap_or(self.checks), has_own_checks: true }
     }
 }
 
@@ -88,7 +113,7 @@ impl FromStr for Plan {
                 format!("the plan {text:?} is invalid: {fault}; a plan looks like canary:10m,10%:20m,100%");
             Error::new(ErrorKind::Invalid, message)
         })?;
-        Ok(Self { stages, checks: vec![Self::REPORTS.to_owned()] })
+        Ok(Self { stages, checks: vec![Self::REPORTS.to_owned()], has_own_checks: false })
     }
 }
 

@@ -19,7 +19,7 @@ const NAME: &str = "hints/publish";
 const FIRST_LINE: &str = "hollowcast publish 1\n";
 const LIMIT_BYTES: u64 = 16 << 10;
 
-/// The content of `hints/publish`. Only `status` and a warning of `unpin` depend on it.
+/// The content of `hints/publish`. Only `status` depends on it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PublishOutcome {

@@ -45,15 +45,6 @@ impl LogSearch {
         Arc::clone(&self.tail)
     }
 
-    /// Moves to a later tail. Entries that it builds on are not read again.
-    pub(crate) fn follow(&mut self, tail: &LogEntry) {
-        if !tail.builds_on(self.tail.nonce) {
-            self.read.clear();
-        }
-        (self.tail, self.listed) = (Arc::new(tail.clone()), None);
-        self.read.insert(tail.sequence.0, self.tail());
-    }
-
     /// Finds the last entry before `end` that is not `is_late`. All entries after a late one must be late too.
     pub(crate) async fn last_before(
         &mut self,

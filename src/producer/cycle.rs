@@ -234,7 +234,6 @@ impl Producer {
                 changes: &prepared.counts,
                 bytes: prepared.blobs.bytes(FinishedBlob::length),
             });
-            let restores = restored.as_ref().map(|restored| restored.version);
             let same_content = restored.map(|restored| Arc::new(restored) as Arc<dyn Validator>);
             let validators: Vec<_> =
                 self.settings.all_validators().into_iter().chain(same_content).chain(omitted).collect();
@@ -247,14 +246,14 @@ impl Producer {
                 PinnedComparison { validators, kind, after, drop_types: options.drop_types.clone() };
             let verdicts =
                 comparison.revise(verdicts, self.log.tail(), &self.loader, &self.newest).boxed().await;
-            self.known_pin = self.log.tail().known().and_then(|tail| tail.entry.pinned_version());
+            self.known_pin = self.log.tail().known().and_then(|tail| tail.entry.fallback_version());
             self.tracker.reach(CycleStep::Validated { verdicts: &verdicts });
             if !verdicts.iter().all(Verdict::passed) {
                 spool_deleted.await;
                 return Err(ProducerError::refused(verdicts).into());
             }
             let expanded_length = prepared.blobs.expanded_length;
-            let publication = join(spool_deleted, self.publish(prepared, options, restores)).await.1?;
+            let publication = join(spool_deleted, self.publish(prepared, options, kind)).await.1?;
             let bytes = publication.bytes;
             let delta_bytes =
                 weight(expanded_length.or(bytes.delta).unwrap_or(0), bytes.reverse.unwrap_or(0));

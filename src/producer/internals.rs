@@ -22,7 +22,7 @@ impl ProducerNotices for Producer {
     }
 
     fn notices_new_pin(&mut self) -> bool {
-        let pinned = self.entry.pinned_version();
+        let pinned = self.entry.fallback_version();
         std::mem::replace(&mut self.known_pin, pinned) != pinned && pinned.is_some()
     }
 }

@@ -7,14 +7,14 @@ use futures::{FutureExt, StreamExt, TryFutureExt, TryStreamExt, stream};
 use super::left_behind::LeftBehind;
 use super::loss_warning::LossWarning;
 use super::prepare::{Blobs, Prepared};
-use super::{CycleOptions, CycleStep, Producer, Publication};
+use super::{CycleKind, CycleOptions, CycleStep, Producer, Publication};
 use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::sections::changes::ChangeCounts;
 use crate::format::{
     BlobReference, FinishedBlob, Manifest, ManifestLink, ManifestReference, PartSums, Patching, TypeSummary,
 };
-use crate::identifiers::{Attempt, ContentHash, Version};
+use crate::identifiers::{Attempt, ContentHash};
 use crate::loader::Loaded;
 use crate::loader::transfer::{upload, upload_manifest};
 use crate::log::{Commit, Hold, HoldReason, SnapshotReference, Staging};
@@ -24,13 +24,14 @@ use crate::store::ObjectName;
 use crate::store::dataset::DatasetInternals;
 
 impl Producer {
-    /// Publishes a version (keeps R3, R4), which `restores` the content of an older one after a rollback.
+    /// Publishes a version (keeps R3, R4).
     pub(super) async fn publish(
         &mut self,
         prepared: Prepared,
         options: CycleOptions,
-        restores: Option<Version>,
+        kind: CycleKind,
     ) -> Result<Publication> {
+        let restores = if let CycleKind::Rollback(version) = kind { Some(version) } else { None };
         if let Some(warning) = LossWarning::of(&self.settings, &self.newest, &prepared) {
             warning.tell(self.log.dataset().clone()).await;
         }
@@ -64,7 +65,7 @@ impl Producer {
         let reference = self.upload(&blobs, &manifest).await?;
         self.tracker.reach(CycleStep::Uploaded { bytes });
         self.settings.rules.confirm(self.log.tail())?;
-        self.commit(reference, &references, options.hold_back, options.staging).await?;
+        self.commit(reference, &references, kind, options.hold_back, options.staging).await?;
         let types = state.tables().iter().zip(counts);
         let types = types.map(|(table, (name, counts))| (name, table.len(), counts)).collect();
         self.newest = Loaded { state, reference, manifest: Some(Arc::new(manifest)) }.into();
@@ -166,10 +167,22 @@ impl Producer {
         }
     }
 
+    /// Returns the hold of the next version (keeps semantics 21). Complete records may still have what a rollback has
+    /// just undone, whereas changes build on the restored records.
+    fn hold_of(&self, kind: CycleKind, hold_back: Option<String>) -> Option<Hold> {
+        let by = self.log.writer().to_owned();
+        if let Some(why) = hold_back {
+            return Some(Hold { reason: HoldReason::HeldBack, by, why });
+        }
+        let restored = self.newest.manifest.as_ref()?.restores?;
+        (kind == CycleKind::Full).then(|| Hold::after_rollback(by, restored))
+    }
+
     async fn commit(
         &mut self,
         manifest: ManifestReference,
         uploaded: &Blobs<BlobReference>,
+        kind: CycleKind,
         hold_back: Option<String>,
         staging: Staging,
     ) -> Result<()> {
@@ -188,11 +201,8 @@ impl Producer {
             manifest,
             snapshot,
             staging,
-            hold_back: hold_back.map(|why| Hold {
-                reason: HoldReason::HeldBack,
-                by: self.log.writer().to_owned(),
-                why,
-            }),
+            hold_back: self.hold_of(kind, hold_back),
+            is_rollback: matches!(kind, CycleKind::Rollback(_)),
         };
         // If this future is dropped while it waits, the entry may have been created.
         self.is_stale = true;

@@ -87,5 +87,6 @@ pub(crate) async fn republish(
         }),
         hold_back: None,
         staging: Staging::Now,
+        is_rollback: false,
     })
 }

@@ -25,6 +25,7 @@ impl Producer {
     ///
     /// Equal fingerprints prove that the content is the same. Types that were added since are dropped, and fields that were added since get
     /// their defaults, with a warning. An interrupted rollback can be repeated. It is not staged and ends a rollout, because its content has served before.
+    /// If the next version is a complete one, it is held back until [`Operator::unpin_at`](crate::Operator::unpin_at).
     ///
     /// To have consumers back at once, before the new version is published, pin them with [`Operator::pin`](crate::Operator::pin) first.
     /// [`Operator::resolve`](crate::Operator::resolve) finds the number of `previous` or of a time. A version that was
@@ -168,7 +169,7 @@ fn copy(old: &State, writer: CycleWriter) -> Result<CycleWriter> {
 
 /// The content that a rollback restores. Refuses a version with another content.
 pub(super) struct RestoredContent {
-    pub(super) version: Version,
+    version: Version,
     fingerprint: Fingerprint,
 }
 

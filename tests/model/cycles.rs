@@ -1,6 +1,6 @@
 //! Cycles of a chain: full ones, incremental ones, rollbacks, and cycles that must fail.
 
-use hollowcast::producer::{CycleOptions, CycleOutcome};
+use hollowcast::producer::{CycleKind, CycleOptions, CycleOutcome};
 use hollowcast::{Error, Version};
 
 use super::chain::Chain;
@@ -43,7 +43,8 @@ impl Chain {
         }
         let is_break = self.is_break(self.form);
         let options = self.options(is_break);
-        let expected = Expected::of(&content, self.form, &options);
+        let expected =
+            Expected { kind: CycleKind::Incremental, ..Expected::of(&content, self.form, &options) };
         let is_accepted = options.accept_break;
         let encoded: Vec<_> = changes.iter().map(|change| self.encode_change(change)).collect();
         let names = self.names();
@@ -77,7 +78,12 @@ impl Chain {
         let is_break = self.is_break(form);
         let options = self.options(is_break);
         tags.extend(options.tags.clone());
-        let expected = Expected { tags, restored, ..Expected::of(&content, form, &options) };
+        let expected = Expected {
+            tags,
+            restored,
+            kind: CycleKind::Rollback(version),
+            ..Expected::of(&content, form, &options)
+        };
         let is_accepted = options.accept_break;
         let outcome = self.producer().rollback_with(version, options).await;
         if is_break && !is_accepted {

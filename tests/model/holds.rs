@@ -1,6 +1,8 @@
 //! The target of each ring: the newest version, unless the ring is held by a pin or by a version that was held back.
 
 use hollowcast::operator::HoldReason;
+use hollowcast::producer::CycleKind;
+use hollowcast::rollout::Staging;
 use hollowcast::{Operator, Version};
 
 use super::chain::Chain;
@@ -15,6 +17,8 @@ pub(crate) struct Targets {
     pub(crate) everyone: Target,
     /// The target of [`CANARY`], once the ring has one of its own.
     canary: Option<Target>,
+    /// Whether the newest version is a rollback that the next producer can read.
+    pub(crate) is_after_rollback: bool,
 }
 
 impl Targets {
@@ -37,8 +41,18 @@ impl Targets {
     }
 
     /// Moves all targets that are not held to the version that was published at `newest`.
-    pub(crate) fn follow(&mut self, newest: usize, is_held_back: bool, tally: &mut Tally) {
+    pub(crate) fn follow(&mut self, newest: usize, kind: CycleKind, is_held_back: bool, tally: &mut Tally) {
+        let is_rollback = matches!(kind, CycleKind::Rollback(_));
+        let is_suspect =
+            std::mem::replace(&mut self.is_after_rollback, is_rollback) && kind == CycleKind::Full;
+        if is_rollback && !is_held_back && self.everyone.is_held_by_rollback {
+            self.set("", Target::default());
+        }
         for target in std::iter::once(&mut self.everyone).chain(&mut self.canary) {
+            if is_suspect && !is_held_back && target.hold.is_none() {
+                (target.hold, target.is_held_by_rollback) = (Some(HoldReason::HeldBack), true);
+                tally.count("held after a rollback");
+            }
             target.follow(newest, is_held_back, tally);
         }
     }
@@ -60,6 +74,7 @@ pub(crate) struct Target {
     /// Place of its version; `None` before the first.
     pub(crate) place: Option<usize>,
     hold: Option<HoldReason>,
+    is_held_by_rollback: bool,
 }
 
 impl Target {
@@ -95,8 +110,15 @@ impl Chain {
         if hold.is_some() && self.choices.chance(if is_held_back { 85 } else { 75 }) {
             let left_alone = operator.unpin_if_held(ring, "another reason").await;
             assert!(!left_alone.expect("the operator answers").is_new);
-            assert!(operator.unpin(ring).await.expect("the ring is unpinned").is_new);
-            self.targets.set(ring, Target { place: Some(self.versions.len() - 1), hold: None });
+            let newest = Version(self.newest());
+            assert!(
+                operator
+                    .unpin_at(ring, newest, Staging::ByPolicy)
+                    .await
+                    .expect("the ring is unpinned")
+                    .is_new
+            );
+            self.targets.set(ring, Target { place: Some(self.versions.len() - 1), ..Target::default() });
             self.check_holds().await;
             return self.tally.count(if is_held_back { "released a version held back" } else { "released" });
         }
@@ -104,7 +126,10 @@ impl Chain {
         let decided = operator.pin(ring, version, "because").await.expect("the ring is pinned");
         assert_eq!(decided.is_new, at != Some(place) || hold != Some(HoldReason::Pinned));
         if decided.is_new {
-            self.targets.set(ring, Target { place: Some(place), hold: Some(HoldReason::Pinned) });
+            self.targets.set(
+                ring,
+                Target { place: Some(place), hold: Some(HoldReason::Pinned), ..Target::default() },
+            );
         }
         self.check_holds().await;
         self.tally.count(if ring.is_empty() { "pinned" } else { "pinned a ring" });

@@ -3,7 +3,7 @@
 use hollowcast::identifiers::Fingerprint;
 use hollowcast::internal::format::Tags;
 use hollowcast::internal::prelude::*;
-use hollowcast::producer::{CycleOptions, CycleOutcome};
+use hollowcast::producer::{CycleKind, CycleOptions, CycleOutcome};
 use hollowcast::state::Table;
 use hollowcast::{Error, ErrorKind};
 
@@ -17,16 +17,17 @@ pub(crate) struct Expected {
     pub(crate) content: Content,
     pub(crate) form: SchemaForm,
     pub(crate) tags: Tags,
+    pub(crate) kind: CycleKind,
     pub(crate) is_held_back: bool,
     /// The growths of the version that a rollback restores.
     pub(crate) restored: Option<Vec<Option<Growth>>>,
 }
 
 impl Expected {
-    /// The version of a cycle with these options, which publishes `content` with a schema of `form`.
+    /// The version of a full cycle with these options, which publishes `content` with a schema of `form`.
     pub(crate) fn of(content: &Content, form: SchemaForm, options: &CycleOptions) -> Self {
         let (tags, is_held_back) = (options.tags.clone(), options.hold_back.is_some());
-        Self { content: content.clone(), form, tags, is_held_back, restored: None }
+        Self { content: content.clone(), form, tags, kind: CycleKind::Full, is_held_back, restored: None }
     }
 }
 
@@ -43,7 +44,7 @@ impl Chain {
 
     /// Compares the outcome of a cycle with the expected version, and remembers the version.
     pub(crate) fn expect(&mut self, outcome: Result<CycleOutcome, Error>, expected: Expected) {
-        let Expected { content, form, tags, is_held_back, restored } = expected;
+        let Expected { content, form, tags, kind, is_held_back, restored } = expected;
         let growths = self.growths_of_next(form, restored.as_deref());
         let drops = self.growths_before(form).iter().zip(&growths).any(|(before, after)| before > after);
         let (before, is_break) = (self.baseline(form), self.is_break(form));
@@ -104,7 +105,7 @@ impl Chain {
             fingerprint,
             type_fingerprints,
         });
-        self.targets.follow(self.versions.len() - 1, is_held_back, &mut self.tally);
+        self.targets.follow(self.versions.len() - 1, kind, is_held_back, &mut self.tally);
         self.check_producer("publishing");
     }
 

@@ -28,7 +28,7 @@ three_versions_and_a_pin() {
     run snapshot
     run pin 1
     publish 3
-    run unpin
+    run unpin 3
 }
 
 write_pinned() {

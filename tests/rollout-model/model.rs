@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use hollowcast::Version;
 use hollowcast::identifiers::{Attempt, ContentHash, DatasetId, Nonce, Sequence};
 use hollowcast::internal::log::{
-    Claim, Commit, Decide, Decision, LogEntry, ManifestReference, Operation, Pin, Place, RolloutState,
-    SetPolicy, Staging, StartRollout, Unpin,
+    Claim, Commit, Decide, Decision, HoldHistory, LogEntry, ManifestReference, Operation, Pin, Place,
+    Release, RolloutState, SetPolicy, Staging, StartRollout, Unpin,
 };
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
@@ -26,6 +26,8 @@ const INTERVENTIONS: u8 = 2;
 const IN_ORDER: &str = "a consumer shows only versions that passed all rings before its own";
 const NO_FALSE_ALARM: &str = "no controller takes a good version back";
 const PEOPLE_FIRST: &str = "no ring moves forward while a person has stopped the rollout";
+const STAYS_AWAY: &str =
+    "a consumer that has followed a withdrawal gets no later version until a person releases one";
 
 #[derive(Clone, Debug, PartialEq, Hash)]
 struct World {
@@ -38,11 +40,25 @@ struct World {
     passed: BTreeSet<(Version, usize)>,
     /// The targets of the consumers when the operator pinned or halted.
     stopped_at: Option<[Version; 3]>,
+    /// The version that was the newest when everyone got the present target.
+    target_since: Version,
+    withdrawal: Option<Withdrawal>,
+}
+
+/// The operator has sent the consumers back, and has not named a good version since.
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+struct Withdrawal {
+    back_to: Version,
+    is_followed: [bool; 3],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Event {
     Commit,
+    /// A commit with its own plan, or to everyone at once.
+    EagerCommit {
+        is_urgent: bool,
+    },
     Refresh(usize),
     Judge(usize),
     Append(usize),
@@ -52,7 +68,8 @@ enum Event {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Command {
     Pin,
-    Unpin,
+    /// With the version that it declares good.
+    Unpin(Option<Version>),
     Start,
     Decide(Decision),
 }
@@ -67,15 +84,20 @@ impl World {
             interventions: 0,
             passed: [(Version(1), 0), (Version(1), 1)].into(),
             stopped_at: None,
+            target_since: Version::NONE,
+            withdrawal: None,
         };
         world.append(&SetPolicy { dataset: DATASET, plan: PLAN.parse().ok() })?;
-        world.commit()?;
+        world.commit(Staging::ByPolicy)?;
         Some(world)
     }
 
     /// Returns `None` if the operation is refused or changes nothing.
     fn append(&mut self, operation: &dyn Operation) -> Option<()> {
         let next = operation.apply(Some(&self.tail), NONCE).ok()??;
+        if next.target("") != self.tail.target("") {
+            self.target_since = next.latest_version();
+        }
         self.tail = LogEntry { sequence: Sequence(next.sequence.0 + 1), ..next };
         if self.state() == Some(RolloutState::TakenBack) && !self.tail.target("").is_pinned() {
             self.stopped_at = None;
@@ -83,11 +105,20 @@ impl World {
         Some(())
     }
 
-    fn commit(&mut self) -> Option<()> {
+    fn commit(&mut self, staging: Staging) -> Option<()> {
         let version = Some(self.tail.latest_version().next()).filter(|version| *version <= LAST)?;
         let LogEntry { epoch, holder, latest: parent, .. } = self.tail;
-        let (manifest, staging) = (manifest(version), Staging::ByPolicy);
-        self.append(&Commit { epoch, holder, parent, manifest, snapshot: None, hold_back: None, staging })
+        let (manifest, snapshot, hold_back) = (manifest(version), None, None);
+        self.append(&Commit {
+            epoch,
+            holder,
+            parent,
+            manifest,
+            snapshot,
+            hold_back,
+            staging,
+            is_rollback: false,
+        })
     }
 
     fn judge(&mut self) -> Option<Decide> {
@@ -107,15 +138,30 @@ impl World {
         Decide::on(&self.tail, decision, by, "").ok()
     }
 
-    fn operate(&mut self, command: Command) -> Option<()> {
+    fn operate(&mut self, command: Command, faults: &Rollouts) -> Option<()> {
         let (dataset, [ring, by, why]) = (DATASET, [""; 3].map(str::to_owned));
         let operation: &dyn Operation = match command {
             Command::Pin => &Pin { dataset, ring, manifest: manifest(Version(1)), by, why, yields: false },
-            Command::Unpin => &Unpin { dataset, ring, only: None, staging: Staging::ByPolicy },
+            Command::Unpin(good) => {
+                let unpin = Unpin { dataset, ring, only: None, staging: Staging::ByPolicy };
+                let (tail, began_by) = (self.tail.clone(), self.target_since);
+                let history = Some(HoldHistory { tail, began_by, has_same_records: false });
+                &(faults.release)(Release { unpin, good, history })
+            }
             Command::Start => &StartRollout { dataset, plan: None },
-            Command::Decide(decision) => &self.decide(decision, "operator")?,
+            Command::Decide(decision) => {
+                &Decide { is_by_person: faults.knows_people, ..self.decide(decision, "operator")? }
+            }
         };
         self.append(operation)?;
+        let back_to = self.tail.target("").version();
+        self.withdrawal = match command {
+            Command::Pin | Command::Decide(Decision::Back) if back_to < self.tail.latest_version() => {
+                Some(Withdrawal { back_to, is_followed: self.shown.map(|shown| shown == back_to) })
+            }
+            Command::Unpin(Some(_)) | Command::Start => None,
+            _ => self.withdrawal,
+        };
         self.stopped_at = match command {
             Command::Pin => Some([Version(1); 3]),
             Command::Decide(Decision::Halt) => Some(self.targets()),
@@ -123,6 +169,13 @@ impl World {
         };
         self.interventions += 1;
         Some(())
+    }
+
+    fn refresh(&mut self, consumer: usize) {
+        self.shown[consumer] = self.targets()[consumer];
+        if let Some(withdrawal) = &mut self.withdrawal {
+            withdrawal.is_followed[consumer] |= self.shown[consumer] == withdrawal.back_to;
+        }
     }
 
     fn targets(&self) -> [Version; 3] {
@@ -146,7 +199,13 @@ fn manifest(version: Version) -> ManifestReference {
 struct Rollouts {
     /// Leaves a part of rule R11 out, by taking it from a decision on the tail (the second argument).
     fault: fn(Decide, Decide) -> Decide,
+    /// Whether the operator's decisions differ from those of a controller.
+    knows_people: bool,
+    /// Changes an unpin.
+    release: fn(Release) -> Release,
 }
+
+const CORRECT: Rollouts = Rollouts { fault: |made, _| made, knows_people: true, release: |release| release };
 
 impl Model for Rollouts {
     type State = World;
@@ -158,6 +217,9 @@ impl Model for Rollouts {
 
     fn actions(&self, world: &World, events: &mut Vec<Event>) {
         events.push(Event::Commit);
+        if world.withdrawal.is_some() {
+            events.extend([false, true].map(|is_urgent| Event::EagerCommit { is_urgent }));
+        }
         let targets = world.targets();
         events.extend((0..3).filter(|it| world.shown[*it] != targets[*it]).map(Event::Refresh));
         events.extend(
@@ -166,10 +228,15 @@ impl Model for Rollouts {
         if world.interventions < INTERVENTIONS {
             let decisions = [Decision::Advance, Decision::Halt, Decision::Back].map(Command::Decide);
             events.extend(
-                [Command::Pin, Command::Unpin, Command::Start]
-                    .into_iter()
-                    .chain(decisions)
-                    .map(Event::Operator),
+                [
+                    Command::Pin,
+                    Command::Unpin(None),
+                    Command::Unpin(Some(world.tail.latest_version())),
+                    Command::Start,
+                ]
+                .into_iter()
+                .chain(decisions)
+                .map(Event::Operator),
             );
         }
     }
@@ -177,15 +244,17 @@ impl Model for Rollouts {
     fn next_state(&self, world: &World, event: Event) -> Option<World> {
         let mut world = world.clone();
         match event {
-            Event::Commit => world.commit()?,
-            Event::Refresh(consumer) => world.shown[consumer] = world.targets()[consumer],
+            Event::Commit => world.commit(Staging::ByPolicy)?,
+            Event::EagerCommit { is_urgent: true } => world.commit(Staging::Now)?,
+            Event::EagerCommit { is_urgent: false } => world.commit(Staging::Plan(PLAN.parse().ok()?))?,
+            Event::Refresh(consumer) => world.refresh(consumer),
             Event::Judge(controller) => world.decided[controller] = Some(world.judge()?),
             Event::Append(controller) => {
                 let made = world.decided[controller].take()?;
                 let current = Decide::on(&world.tail, made.decision, "", "").ok()?;
                 world.append(&(self.fault)(made, current));
             }
-            Event::Operator(command) => world.operate(command)?,
+            Event::Operator(command) => world.operate(command, self)?,
         }
         // Controllers are interchangeable.
         world.decided.sort_by_key(|made| made.as_ref().map(|made| (made.rollout, made.reached)));
@@ -203,6 +272,11 @@ impl Model for Rollouts {
             Property::always(PEOPLE_FIRST, |_, world: &World| {
                 world.stopped_at.is_none_or(|targets| world.targets() == targets)
             }),
+            Property::always(STAYS_AWAY, |_, world: &World| {
+                world.withdrawal.is_none_or(|Withdrawal { back_to, is_followed }| {
+                    (0..3).all(|it| !is_followed[it] || world.shown[it] == back_to)
+                })
+            }),
             Property::sometimes("the bad version is taken back", |_, world: &World| {
                 world.taken_back_by_a_controller().is_some()
             }),
@@ -215,7 +289,7 @@ impl Model for Rollouts {
 
 #[test]
 fn no_order_of_events_breaks_a_rollout_r8_r11() {
-    let checker = Rollouts { fault: |made, _| made }.checker().spawn_dfs().join();
+    let checker = CORRECT.checker().spawn_dfs().join();
     checker.assert_properties();
     println!("{} states", checker.unique_state_count());
 }
@@ -229,8 +303,22 @@ fn each_part_of_the_check_is_needed_r11() {
         (PEOPLE_FIRST, |made, current| Decide { state: current.state, ..made }),
     ];
     for (broken, fault) in faults {
-        let checker = Rollouts { fault }.checker().finish_when(HasDiscoveries::AnyOf([broken].into()));
-        let path = checker.spawn_bfs().join().assert_any_discovery(broken);
-        println!("\"{broken}\" is broken by {:?}", path.into_actions());
+        assert_breaks(Rollouts { fault, ..CORRECT }, broken);
     }
+}
+
+#[test]
+fn withdrawn_data_returns_without_either_rule_semantics_21() {
+    assert_breaks(Rollouts { knows_people: false, ..CORRECT }, STAYS_AWAY);
+    let trusting = |release: Release| Release {
+        good: release.history.as_ref().map(|history| history.tail.latest_version()),
+        ..release
+    };
+    assert_breaks(Rollouts { release: trusting, ..CORRECT }, STAYS_AWAY);
+}
+
+fn assert_breaks(model: Rollouts, broken: &'static str) {
+    let checker = model.checker().finish_when(HasDiscoveries::AnyOf([broken].into()));
+    let path = checker.spawn_bfs().join().assert_any_discovery(broken);
+    println!("\"{broken}\" is broken by {:?}", path.into_actions());
 }

@@ -9,6 +9,7 @@ use hollowcast::consumer::{Compacted, CompactionThresholds, Memory, PollOptions,
 use hollowcast::producer::{
     ChangedRecords, CycleEvent, CycleListener, CycleOptions, CycleOutcome, CycleStep,
 };
+use hollowcast::rollout::Staging;
 use hollowcast::store::RetryOptions;
 use hollowcast::{Consumer, Dataset, Error, Operator, Producer, Schema, Store, Version};
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
@@ -175,7 +176,7 @@ async fn counts_and_gauges_are_right_through_faults_a_pin_and_an_outage() {
     operator.pin("", Version(11), "prices look wrong").await.unwrap();
     assert_eq!(refresh().await, (11, 0));
     assert_eq!((consumer.hold().unwrap().by.as_str(), consumer.pinned()), ("ops", None));
-    operator.unpin("").await.unwrap();
+    operator.unpin_at("", Version(12), Staging::ByPolicy).await.unwrap();
     assert_eq!((refresh().await, consumer.hold().is_some()), ((12, 0), false));
 
     // During an outage, lookups go on, and the data grows old.

@@ -7,6 +7,7 @@ use hollowcast::announce::InProcessBus;
 use hollowcast::collections::{MapView, SetView};
 use hollowcast::consumer::{Memory, Refresh, RefreshListener, RefreshRoute};
 use hollowcast::producer::ChangedRecords;
+use hollowcast::rollout::Staging;
 use hollowcast::state::TypedTable;
 use hollowcast::{Consumer, Operator, Producer, Result, Schema, State, Store, Version};
 
@@ -102,7 +103,7 @@ async fn a_reader_never_mixes_versions_during_flips_a_pin_and_a_rollback() {
     let fixed = publish(&mut producer, 5).await.unwrap();
     assert_eq!(reader.consumer.refresh().await.unwrap().to, good);
     assert_eq!(moves.0.lock().unwrap()[&good], (RefreshRoute::Kept, 0));
-    operator.unpin("").await.unwrap();
+    operator.unpin_at("", fixed, Staging::ByPolicy).await.unwrap();
     serves(fixed, 5).await;
 
     serves(producer.rollback(first).await.unwrap().version(), 0).await;

@@ -27,6 +27,7 @@ use object_store::{ObjectStore, ObjectStoreExt};
 
 use crate::intrusion::{RINGS, connect, log_of};
 use crate::model::choices::Choices;
+use crate::roles::release_newest;
 use crate::support::cities::{add, cities, schema};
 
 /// The number of recoveries in a run.
@@ -154,7 +155,7 @@ impl Site {
         let mut operator = Operator::new(&dataset, "owner");
         match self.choices.below(16) {
             0 => _ = operator.pin(ring, recent, "a pin").await,
-            1 | 2 => _ = operator.unpin_with(ring, Staging::Now).await,
+            1 | 2 => release_newest(&dataset, ring).await,
             3 => _ = operator.take_back("bad").await,
             4 | 5 => _ = Self::snapshot(&dataset, Some(recent)).await,
             6..9 => Self::retain(&dataset, 1 + self.choices.below(3) as u64).await,
@@ -244,7 +245,7 @@ impl Site {
         let options = CycleOptions { accept_break: true, staging: Staging::Now, ..CycleOptions::default() };
         self.publish(&dataset, options).await.unwrap();
         for ring in RINGS {
-            let _ = Operator::new(&dataset, "owner").unpin_with(ring, Staging::Now).await;
+            release_newest(&dataset, ring).await;
         }
         Self::snapshot(&dataset, None).await.unwrap();
         Self::retain(&dataset, 1).await;

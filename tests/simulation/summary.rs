@@ -41,6 +41,7 @@ const EXPECTED: &[&str] = &[
     "operator: name resolved",
     "operator: pin refused after a take-back",
     "operator: unpin refused after a take-back",
+    "log: Commit during a withdrawal",
     "retention: manifest deleted",
     "writer told: Conflict",
     "writer told: Fenced",

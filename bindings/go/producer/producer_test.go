@@ -243,6 +243,17 @@ func TestARefusalHasItsFindings(t *testing.T) {
 	equal(t, []any{held.Version, held.Notes != "", err}, []any{uint64(2), true, nil})
 }
 
+func TestAVersionAfterARollbackIsPublishedWithAWarning(t *testing.T) {
+	url := t.TempDir() + "/items"
+	for _, records := range [][]item{{teapot}, {teapot, kettle}} {
+		_, err := publish(t, url, producer.All(records))
+		equal(t, err, nil)
+	}
+	run(t, "rollback", url, "1")
+	held, err := publish(t, url, producer.All([]item{teapot, kettle}))
+	equal(t, []any{held.Version, strings.Contains(held.Notes, "warning: version 4 is published"), err}, []any{uint64(4), true, nil})
+}
+
 func TestMistakesAreNamed(t *testing.T) {
 	type with[T any] struct {
 		ID    int `hollowcast:"key"`

@@ -34,6 +34,9 @@ import (
 	"hollowcast/internal/launch"
 )
 
+// withheldStatus means that the version is published, but an abort or a rollback holds it. The notes warn of that.
+const withheldStatus = 13
+
 // Result describes the newest version after [Publish], or the one that a [DryRun] would make.
 type Result struct {
 	Version uint64
@@ -151,7 +154,7 @@ func (c *cycle) run(ctx context.Context, url string, arguments []string) ([]byte
 		text = strings.ReplaceAll(text, pathOf(at), c.names[at])
 	}
 	switch {
-	case status == 0 || status == 3 && output.Len() > 0:
+	case status == 0 || status == withheldStatus || status == 3 && output.Len() > 0:
 		return output.Bytes(), text, nil
 	case ctx.Err() != nil:
 		return nil, "", ctx.Err()

@@ -42,6 +42,7 @@ def pin(
 
 def unpin(
     url: Path,
+    version: int | str | None = None,
     *,
     ring: str = "",
     plan: str | None = None,
@@ -55,18 +56,20 @@ def unpin(
 
     Args:
         url: As for `publish`, like `bus`, `storage_options`, `trust` and `signing_key`.
+        version: The version that you have found good: a number, or `"latest"`. It is needed after consumers
+            were sent back. They then follow the newest version.
         ring: Releases only this ring, which joins the other consumers.
         plan: As for `publish`. During a rollout, the result is the version of the rings that still wait.
         message: Why consumers are released; `hollowcast log` shows it.
 
     Raises:
-        ConflictError: The newest version was aborted, or has the same records as one that was.
+        ConflictError: A version must be named, or the named one is from before the hold.
     """
     if ring and plan:
         raise InvalidError("a single ring is released without a rollout: omit ring or plan")
     with warning_of_notes() as notes:
         place = location(url, storage_options, None, trust=trust, signing_key=signing_key, bus=bus)
-        return _native.unpin(place, ring, plan, message, notes)
+        return _native.unpin(place, None if version is None else str(version), ring, plan, message, notes)
 
 
 def rollback(
@@ -87,7 +90,8 @@ def rollback(
 
     Consumers are pinned at the older version first, and released at the end; those that were pinned before
     stay so. A running producer and a break are refused before the pin. After a later exception, consumers
-    stay at the older version until `unpin` or a second call.
+    stay at the older version until `unpin` or a second call. If the next version is a complete one, it is
+    held back until `unpin` names it.
 
     Args:
         url: As for `publish`, like `bus`, `storage_options`, `state_dir`, `state_options`, `trust` and

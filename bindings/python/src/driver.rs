@@ -12,7 +12,7 @@ use hollowcast::store::uploads_aborted;
 use hollowcast::{Dataset, Error, ErrorKind};
 use hollowcast_records::internal::Declared;
 use hollowcast_records::internal::describe::notes::{of_equal_rows, of_published_parts};
-use hollowcast_records::publication::{self, Content};
+use hollowcast_records::publication;
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 
@@ -128,7 +128,7 @@ impl Driver {
                     if let Some(dataset) = dataset {
                         notes.add(of_published_parts(dataset, &receipt).await);
                     }
-                    Next::Done(conclude(&receipt, Content::Complete, &options.staging, &notes))
+                    Next::Done(conclude(&receipt, &options.staging, &notes))
                 }
             })
         })

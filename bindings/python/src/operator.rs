@@ -74,6 +74,7 @@ async fn check_consumers(
 pub(crate) fn unpin(
     py: Python<'_>,
     location: Location,
+    version: Option<&str>,
     ring: &str,
     plan: Option<&str>,
     message: &str,
@@ -81,10 +82,16 @@ pub(crate) fn unpin(
 ) -> Result<u64> {
     run(py, Duration::ZERO, async |_| {
         let (dataset, ring) = (location.dataset()?, parse_ring(ring)?);
-        let operator = operator(&dataset, notes).message(message)?;
-        let before = Chain::open(&dataset).await?;
-        let released =
-            location.announcing(async |bus| operator.bus(bus).unpin_with(&ring, staging(plan)?).await);
+        let mut operator = operator(&dataset, notes).message(message)?;
+        let (before, staging) = (Chain::open(&dataset).await?, staging(plan)?);
+        let good = match version {
+            Some(name) => Some(operator.resolve(version_name(name)?).await?),
+            None => None,
+        };
+        let released = location.announcing(async |bus| match good {
+            Some(good) => operator.bus(bus).unpin_at(&ring, good, staging).await,
+            None => operator.bus(bus).unpin_with(&ring, staging).await,
+        });
         let after = released.await?.entry;
         notes.add(of_other_pins(&after, &ring));
         notes.add(of_rollout(before.entry(), &after));

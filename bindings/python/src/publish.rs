@@ -136,7 +136,7 @@ impl Options {
         if self.dry_run {
             return Outcome::of_dry_run(&interrupt.limit(Duration::ZERO, draft.dry_run(options)).await?);
         }
-        let (content, staging) = (draft.records.content(), options.staging.clone());
+        let staging = options.staging.clone();
         let receipt = Box::pin(draft.publish_until(options, interrupt.arrives())).await;
         if receipt.is_err() {
             uploads_aborted().await;
@@ -145,7 +145,7 @@ impl Options {
         if let Some(dataset) = self.dataset_if_parts(location)? {
             notes.add(of_published_parts(&dataset, &receipt).await);
         }
-        Ok(conclude(&receipt, content, &staging, notes))
+        Ok(conclude(&receipt, &staging, notes))
     }
 
     /// Adds the `columns` that give new fields the types of their values, unless the caller has chosen others.
@@ -286,9 +286,9 @@ impl Options {
 }
 
 /// Adds the notes on who gets a version, and returns the result.
-pub(crate) fn conclude(receipt: &Receipt, content: Content, staging: &Staging, notes: &Notes) -> Outcome {
+pub(crate) fn conclude(receipt: &Receipt, staging: &Staging, notes: &Notes) -> Outcome {
     notes.add(of_holds(&receipt.after));
-    notes.add(of_publication(receipt, content, staging).into_iter().map(|note| note.worded(keywords)));
+    notes.add(of_publication(receipt, staging).into_iter().map(|note| note.worded(keywords)));
     Outcome::of_cycle(&receipt.outcome)
 }
 

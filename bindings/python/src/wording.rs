@@ -36,7 +36,6 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::NewType => "pass new_type=True".into(),
         Advice::NoKey => "pass no_key=True".into(),
         Advice::Omit(column) => format!("drop the column {column:?}"),
-        Advice::PinRing { ring, version } => format!("call `pin(url, {version}, ring={ring:?})`"),
         Advice::PublishHeldBack => "publish with `hold_back`".into(),
         Advice::PublishWithPlan => "publish with `plan`".into(),
         Advice::Records(_) | Advice::RecordsKey(_) => "pass them as a list".into(),
@@ -44,8 +43,10 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::Schema => "pass `--schema` on the command line".into(),
         Advice::SigningKey => "pass `signing_key`".into(),
         Advice::TrustFile => "pass `trust`".into(),
+        Advice::Unpin { ring, version } if ring.is_empty() => format!("call `unpin(url, {version})`"),
+        Advice::Unpin { ring, version } => format!("call `unpin(url, {version}, ring={ring:?})`"),
         Advice::UnpinNow => "run `hollowcast unpin --now` on the command line".into(),
-        Advice::UnpinWithPlan => "call `unpin` with `plan`".into(),
+        Advice::UnpinWithPlan => "call `unpin` with a version and `plan`".into(),
         Advice::WaitOrTakeOver => "try again later, or pass take_over=True".into(),
         Advice::Widen { column, to } => format!(
             "pass widen=True with all records to make the field {to} (in a first version: columns={{{column:?}: {to:?}}})"

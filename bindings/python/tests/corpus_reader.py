@@ -102,7 +102,7 @@ def move(url, consumer, question):
     if question["do"] == "pin":
         hollowcast.pin(url, question["version"], signing_key=signing_key)
     elif question["do"] == "unpin":
-        hollowcast.unpin(url, signing_key=signing_key)
+        hollowcast.unpin(url, "latest", signing_key=signing_key)
     consumer.refresh()
     return consumer.state()
 

@@ -40,7 +40,7 @@ def test_each_writer_announces_to_a_consumer_that_does_not_poll(bus, publish_ite
         until(lambda: consumer.version == 2)
         hollowcast.pin("items", 1)
         until(lambda: consumer.version == 1)
-        hollowcast.unpin("items")
+        hollowcast.unpin("items", 2)
         until(lambda: consumer.version == 2)
         hollowcast.rollback("items", 1)
         until(lambda: consumer.version == 3)

@@ -62,7 +62,9 @@ def test_the_first_name_with_a_value_counts():
     hollowcast.rollback("items", 1)
     items.refresh()
     assert items[cls][1].price == 5
-    publish({"price": None, "text": "x", "net": None})
+    with pytest.warns(hollowcast.NoteWarning):
+        publish({"price": None, "text": "x", "net": None})
+    hollowcast.unpin("items", 4)
     with pytest.raises(InvalidError, match="Item.price is stored as Text"):
         hollowcast.open("items")[cls][1]
 

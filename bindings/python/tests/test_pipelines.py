@@ -208,6 +208,12 @@ def test_a_rollback_publishes_the_old_content_and_releases_the_consumers(publish
     assert price() == 1
     with pytest.raises(NotFoundError):
         hollowcast.rollback("items", 9)
+    with pytest.warns(NoteWarning) as notes:
+        publish_items(0)
+    assert "call `unpin(url, 4)`" in str(notes[-1].message)
+    with pytest.raises(hollowcast.ConflictError, match="nobody has declared version 4 good"):
+        hollowcast.unpin("items")
+    assert (price(), hollowcast.unpin("items", 4), price()) == (1, 4, 0)
 
 
 def test_a_rollback_across_a_break_must_be_accepted(publish_items):

@@ -20,7 +20,7 @@ def test_all_writers_sign(publish_items):
     hollowcast.pin("items", 1, **OWNER)
     consumer.refresh()
     assert consumer.version == 1
-    assert hollowcast.unpin("items", **OWNER) == 2
+    assert hollowcast.unpin("items", 2, **OWNER) == 2
     assert hollowcast.rollback("items", 1, **OWNER).version == 3
     assert [each.version for each in hollowcast.versions("items", trust="trust.toml")] == [3, 2, 1]
     assert len(hollowcast.diff("items", trust="trust.toml")) == 100

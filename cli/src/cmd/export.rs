@@ -38,7 +38,7 @@ pub(crate) struct Export {
     /// The type, if the dataset has several
     #[arg(long = "type", value_name = "TYPE")]
     type_name: Option<String>,
-    /// The version: a number, `latest`, `previous` or a time [default: the newest]
+    /// The version: a number, `latest`, `previous` or a time [default: the one that consumers get]
     #[arg(long)]
     version: Option<VersionName>,
     /// Sort by key; needs memory for all keys
@@ -87,7 +87,7 @@ impl Export {
         let session = Session::open(&self.dataset.open(common)?, common)?
             .keeping_packed_rows()
             .of_type(self.type_name.as_deref());
-        let loaded = session.load_named(self.version).await?;
+        let loaded = session.load_served(self.version).await?;
         let state = &loaded.state;
         let table = || table_of(state, self.type_name.as_deref());
         match &self.out {

@@ -73,7 +73,7 @@ pub(crate) struct Find {
     /// The type, if the dataset has several
     #[arg(long = "type", value_name = "TYPE")]
     type_name: Option<String>,
-    /// The version: a number, `latest`, `previous` or a time [default: the newest]
+    /// The version: a number, `latest`, `previous` or a time [default: the one that consumers get]
     #[arg(long)]
     version: Option<VersionName>,
 }
@@ -85,7 +85,7 @@ impl Find {
         let dataset = self.dataset.open(common)?;
         let session =
             Session::open(&dataset, common)?.keeping_packed_rows().of_type(self.type_name.as_deref());
-        let loaded = session.load_named(self.version).await?;
+        let loaded = session.load_served(self.version).await?;
         let (state, schema) = (&loaded.state, loaded.state.schema());
         let name = table_of(state, self.type_name.as_deref())?.name();
         let index = schema.find_type(name).expect("a table is of a type of its schema");

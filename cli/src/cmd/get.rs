@@ -39,7 +39,7 @@ pub(crate) struct Get {
     /// The type, if the dataset has several
     #[arg(long = "type", value_name = "TYPE")]
     type_name: Option<String>,
-    /// The version: a number, `latest`, `previous` or a time [default: the newest]
+    /// The version: a number, `latest`, `previous` or a time [default: the one that consumers get]
     #[arg(long)]
     version: Option<VersionName>,
     /// Wait until this write is visible to consumers: an LSN of PostgreSQL, or a token of the key-value store
@@ -76,7 +76,7 @@ impl Get {
         let Some(position) = &self.at_least else {
             let session =
                 Session::open(&dataset, common)?.keeping_packed_rows().of_type(self.type_name.as_deref());
-            return Ok(session.load_named(self.version).await?.state);
+            return Ok(session.load_served(self.version).await?.state);
         };
         // The form of rows is a setting for long-running consumers, which `get` ignores.
         let variables = [("HOLLOWCAST_PACKED".to_owned(), String::new())].into();

@@ -26,8 +26,8 @@ use crate::session::{explained, operator};
 /// that have no pin of their own. Rollouts leave a pinned ring alone.
 ///
 /// `previous` is the version that everyone had before the latest release; it is refused while everyone is pinned at an
-/// older version. To pin an aborted version, give its number. Times are UTC unless they have a time zone, and must not
-/// be in the future.
+/// older version. To pin an aborted version, give its number. A time stands for the version that consumers had then.
+/// Times are UTC unless they have a time zone, and must not be in the future.
 ///
 /// If a named consumer needs or indexes a field that the version lacks, the pin takes effect, but the exit status is 12.
 #[derive(Args, Debug)]
@@ -51,24 +51,27 @@ pub(crate) struct Pin {
     message: String,
 }
 
-/// Unpin consumers, so that they follow the newest version again
+/// End a pin, an abort or a review, so that consumers follow the newest version again
+///
+/// VERSION is the version that you have found good. It must not be older than the version that was the newest when the
+/// hold began. After `publish --hold-back`, it must be the newest.
+///
+/// You can omit it only if no withdrawn data can be released: the newest version has the records that consumers serve,
+/// the pin froze the newest version, a single version waits for its review, or a ring only rejoins the others.
 ///
 /// Under a policy, this begins a rollout, unless --now is passed. A single ring then joins the other consumers.
-///
-/// If the newest version was aborted, or has the same records as an aborted version, only --now releases it.
-///
-/// The command warns if the last publication was refused, or if nothing has been published since consumers were pinned
-/// to an older version.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
-  hollowcast unpin ./data/airports --message 'prices are correct again'
-  hollowcast unpin ./data/airports --plan canary:10m,100%
-  hollowcast unpin ./data/airports --now
+  hollowcast unpin ./data/airports 43 --message 'prices are correct again'
+  hollowcast unpin ./data/airports 43 --plan canary:10m,100%
+  hollowcast unpin ./data/airports latest --now
   hollowcast unpin ./data/airports --ring canary")]
 pub(crate) struct Unpin {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
+    /// The version that is good: a number, or `latest`
+    version: Option<VersionName>,
     /// Release only this ring
     #[arg(long, value_parser = parse_ring, conflicts_with_all = ["plan", "checks", "now"])]
     ring: Option<String>,
@@ -94,7 +97,11 @@ impl Pin {
                 Some(hold) if !is_new => format!(" already {}", author_of(hold)),
                 _ => String::new(),
             };
-            let option = if ring == DEFAULT_RING { String::new() } else { format!(" --ring {ring}") };
+            let option = match ring {
+                DEFAULT_RING if target.manifest == decided.entry.latest => String::new(),
+                DEFAULT_RING => " URL VERSION".to_owned(),
+                _ => format!(" --ring {ring}"),
+            };
             format!(
                 "pinned at version {}{already}; `hollowcast unpin{option}` releases it\n",
                 target.version()
@@ -122,7 +129,13 @@ impl Unpin {
         let (ring, staging) = (self.ring.as_deref().unwrap_or(DEFAULT_RING), self.staging.staging()?);
         let before = Chain::open(&dataset).await?;
         let is_urgent = staging == Staging::Now;
-        let decided = operator.unpin_with(ring, staging).await?;
+        let decided = match self.version {
+            Some(name) => {
+                let version = explained(name, operator.resolve(name).await?);
+                operator.unpin_at(ring, version, staging).await?
+            }
+            None => operator.unpin_with(ring, staging).await?,
+        };
         bus::warn_if_missing(common, &dataset);
         let who = if ring == DEFAULT_RING { "consumers".to_owned() } else { format!("consumers of {ring}") };
         let status = report(&decided, ring, common, |target, is_new| match is_new {

@@ -25,6 +25,7 @@ use crate::session::{explained, memory, operator, warn};
 ///
 /// Consumers are pinned at the old version first, then its content is published as a new version with a snapshot, then the consumers are released.
 /// This ends a rollout, and the policy does not apply, because the content has served before.
+/// If the next version is a complete one, it is held until `unpin URL VERSION`.
 /// Consumers that are already pinned stay pinned. If the command fails after the pin, or is interrupted, consumers stay at the old version; run the command again to
 /// continue. Types that the old version does not have are dropped.
 ///

@@ -7,7 +7,7 @@ use clap::{ArgGroup, Args};
 use hollowcast::Dataset;
 use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
-use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::log::{LogEntry, Target};
 use hollowcast::signing::{RepairPlan, Signer, signer_of};
 use serde_json::{Value, json};
 
@@ -122,8 +122,13 @@ impl Sign {
 
 /// The commands that replace the versions of `entry`, and remove them from the log.
 fn steps_after_loss(entry: &LogEntry) -> String {
-    let unpins = entry.targets.iter().filter(|target| target.is_pinned()).map(|target| match &*target.ring {
-        "" => "`hollowcast unpin URL --now`, ".to_owned(),
+    // `publish --now` ends a rollout, but no other hold.
+    let is_held = |target: &&Target| match target.ring.as_str() {
+        "" => target.hold.is_some() && entry.active_rollout().is_none_or(|rollout| rollout.holds_back),
+        _ => target.is_pinned(),
+    };
+    let unpins = entry.targets.iter().filter(is_held).map(|target| match &*target.ring {
+        "" => "`hollowcast unpin URL latest --now`, ".to_owned(),
         ring => format!("`hollowcast unpin URL --ring {ring}`, "),
     });
     format!(

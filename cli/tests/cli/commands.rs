@@ -259,7 +259,7 @@ fn json_output_has_these_members() {
     assert_eq!(members(&pinned), ["changed", "entry", "pinned", "rollout", "target"]);
     let hold = &sandbox.run("log", &["--limit", "1", "--json"]).json()[0]["hold"];
     assert_eq!((members(hold), &hold["why"]), (vec!["by", "reason", "why"], &json!("a look")));
-    assert_eq!(members(&sandbox.run("unpin", &["--json"]).json()), members(&pinned));
+    assert_eq!(members(&sandbox.run("unpin", &["latest", "--json"]).json()), members(&pinned));
     let stats = sandbox.run("stats", &["--json"]).json();
     let part = &stats["types"][0];
     let expected =

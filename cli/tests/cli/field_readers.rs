@@ -159,7 +159,7 @@ fn the_reader_of_an_index_is_named_everywhere() {
         .run("pin", &["1"])
         .fails(12, &["shop will refuse version 1", "Item.quota", "hollowcast rollback"]);
     assert_eq!(sandbox.run("status", &["--json"]).json()["rings"][0]["version"], 1);
-    sandbox.run("unpin", &[]).succeeds();
+    sandbox.run("unpin", &["latest"]).succeeds();
     let warnings = sandbox.run("rollback", &["1"]).succeeds().stderr;
     assert!(warnings.contains(named), "{warnings}");
     let notes = sandbox.run("status", &["--json"]).json()["notes"].to_string();

@@ -66,7 +66,7 @@ mod busy {
     fn a_pin_can_end_and_another_program_may_take_the_first_space() {
         let sandbox = published();
         sandbox.run("pin", &["1"]).succeeds();
-        run_on_full_disk(&sandbox, "unpin", &[], 0).succeeds();
+        run_on_full_disk(&sandbox, "unpin", &["latest"], 0).succeeds();
         run_on_full_disk(&sandbox, "retain", &NEWEST_ONLY, 40 << 10).succeeds();
         assert_eq!(sandbox.versions(), [4]);
     }

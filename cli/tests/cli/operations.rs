@@ -58,7 +58,7 @@ fn a_pin_holds_consumers_until_unpin() {
     let log = sandbox.run("log", &[]).succeeds().stdout;
     assert!(log.contains("pinned: wrong names"), "{log}");
 
-    let released = sandbox.run("unpin", &[]).succeeds();
+    let released = sandbox.run("unpin", &["3"]).succeeds();
     assert_eq!(released.stdout, "released; consumers go to version 3\n");
     let unchanged = sandbox.publish("3.csv", FIRST, &["--json"]);
     assert_eq!((&unchanged.json()["held"], unchanged.stderr.as_str()), (&json!([]), ""));

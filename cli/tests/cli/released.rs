@@ -301,7 +301,7 @@ mod busy {
                 sandbox.run("pin", &[&version.to_string()]).succeeds();
                 reaches(&consumer, version);
             }
-            sandbox.run("unpin", &[]).succeeds();
+            sandbox.run("unpin", &["latest"]).succeeds();
             reaches(&consumer, 5);
             is_whole(&sandbox, 5);
         }

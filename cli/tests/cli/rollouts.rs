@@ -100,7 +100,7 @@ fn pins_and_rollbacks_prevail_over_the_policy() {
     sandbox.run("pin", &["1"]).succeeds();
     sandbox.run("rollout run", UNTIL_DONE).fails(9, &[]);
     assert_eq!(
-        sandbox.run("unpin", &[]).stdout,
+        sandbox.run("unpin", &["2"]).stdout,
         "released; version 2 is rolling out to canary; other rings stay at version 1\n"
     );
     sandbox.run("rollback", &["1"]).succeeds();

@@ -96,7 +96,7 @@ fn pins_and_holds_are_named_with_a_command_that_releases_nothing() {
         let compared = follow(&sandbox, &finds(&sandbox, &[], &["pinned"], 9), "stocktaking").succeeds();
         assert!(compared.stdout.contains("Frankfurt am Main"), "{compared:?}");
         finds(&sandbox, &[], &["pinned"], 9);
-        sandbox.run("unpin", ring).succeeds();
+        sandbox.run("unpin", &[&["2"], ring].concat()).succeeds();
         is_healthy(&sandbox);
     }
     rename(&sandbox, "Third", &["--hold-back=review"]).succeeds();
@@ -279,8 +279,6 @@ fn a_stored_failure_of_a_source_counts_while_it_is_fresh_and_of_the_latest_produ
     };
     store(2, now + 600_000);
     follow(&sandbox, &finds(&sandbox, &[], &["producer_failing"], 9), "connection refused").succeeds();
-    sandbox.run("pin", &["2"]).succeeds();
-    sandbox.run("unpin", &[]).fails(0, &["the last publication was refused or has failed"]);
     for (epoch, at) in [(1, now + 600_000), (2, now - 600_000)] {
         store(epoch, at);
         is_healthy(&sandbox);
@@ -328,7 +326,7 @@ fn signatures_are_checked_with_a_trust_file() {
     sandbox.run("pin", &["3", &trust, &key]).succeeds();
     finds(&sandbox, &[&trust], &["pinned"], 9);
     sandbox.run("sign", &["--off", &trust, &key]).succeeds();
-    sandbox.run("unpin", &[]).succeeds();
+    sandbox.run("unpin", &["latest"]).succeeds();
     let log = follow(&sandbox, &finds(&sandbox, &[&trust], &["untrusted"], 7), "refuse");
     assert!(log.stdout.contains("not trusted"), "{log:?}");
 }

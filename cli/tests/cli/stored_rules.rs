@@ -169,7 +169,7 @@ fn a_skip_and_a_rollback_are_marked_and_the_rules_outlast_retention() {
     assert!(sandbox.run("log", &[]).stdout.contains("rules skipped: a gift"));
     sandbox.run("set", &["1", "price=1", "--tag", "hollowcast.rules=9 x checked"]).succeeds();
     sandbox.run("pin", &["2"]).succeeds();
-    sandbox.run("unpin", &[]).succeeds();
+    sandbox.run("unpin", &["latest"]).succeeds();
     sandbox.run("rollback", &["2"]).succeeds();
     assert_eq!(unchecked(&sandbox), [4, 2]);
     assert_eq!(sandbox.run("versions", &[]).stdout.matches("not checked by the rules").count(), 2);

@@ -4,6 +4,7 @@
 
 mod corrections;
 mod drill;
+mod holds;
 mod writers;
 
 use serde_json::Value;
@@ -49,23 +50,19 @@ fn marked(sandbox: &Sandbox, flag: &str) -> Vec<u64> {
 fn a_version_that_was_taken_back_needs_its_number_semantics_21() {
     let sandbox = pinned_after_a_take_back();
     sandbox.run("pin", &["1", "--ring", "lab"]).succeeds();
-    let (before, time) = (log(&sandbox), sandbox.run("versions", &["--json"]).json()[0]["time"].clone());
+    let before = log(&sandbox);
     for (verb, rest) in [
-        ("unpin", &[][..]),
-        ("unpin", PLAN),
-        ("unpin", &["--ring", "lab"]),
-        ("rollout start", &[]),
+        ("unpin", &["latest"][..]),
         ("pin", &["latest"]),
-        ("pin", &[time.as_str().unwrap()]),
         ("rollback", &["latest"]),
-        ("rollback", &[time.as_str().unwrap(), "--dry-run"]),
+        ("rollback", &["latest", "--dry-run"]),
     ] {
         sandbox.run(verb, rest).fails(5, &[TAKEN_BACK]);
     }
     assert_eq!(log(&sandbox), before);
     assert!(sandbox.run("get", &["tea", "--version", "latest"]).succeeds().stdout.contains('2'));
     sandbox.run("pin", &["2", "--ring", "lab"]).fails(0, &[WARNING]);
-    sandbox.run("unpin", &["--now"]).fails(0, &[WARNING]);
+    sandbox.run("unpin", &["2", "--now"]).fails(0, &[WARNING]);
     assert_eq!((marked(&sandbox, "target"), marked(&sandbox, "taken_back")), (vec![2], vec![2]));
     publish(&sandbox, 3, &[]);
     sandbox.run("pin", &["previous"]).fails(0, &["the previous version is 1"]);
@@ -74,26 +71,15 @@ fn a_version_that_was_taken_back_needs_its_number_semantics_21() {
 }
 
 #[test]
-fn an_unpin_refuses_the_same_records_under_another_number() {
+fn latest_does_not_name_the_same_records_under_another_number() {
     let sandbox = pinned_after_a_take_back();
     sandbox.run("rollout policy", &["--off"]).succeeds();
     publish(&sandbox, 3, &[]);
     publish(&sandbox, 2, &[]);
-    sandbox.run("unpin", &[]).fails(5, &["version 4 has the same records as version 2", "served version 1"]);
+    let refused = sandbox.run("unpin", &["latest"]);
+    refused.fails(5, &["version 4 has the same records as version 2", "served version 1"]);
     publish(&sandbox, 5, &[]);
-    assert_eq!(sandbox.run("unpin", &[]).succeeds().stdout, "released; consumers go to version 5\n");
-}
-
-#[test]
-fn a_pin_does_not_release_a_version_that_was_waiting() {
-    let sandbox = with_first_version();
-    publish(&sandbox, 2, PLAN);
-    publish(&sandbox, 3, &[]);
-    sandbox.run("rollout back", &[]).succeeds();
-    sandbox.run("pin", &["previous"]).succeeds();
-    sandbox.run("unpin", &[]).fails(5, &["version 3 was already waiting when version 2 was aborted"]);
-    publish(&sandbox, 4, &[]);
-    assert_eq!(sandbox.run("unpin", &[]).succeeds().stdout, "released; consumers go to version 4\n");
+    assert_eq!(sandbox.run("unpin", &["latest"]).succeeds().stdout, "released; consumers go to version 5\n");
 }
 
 #[test]
@@ -101,7 +87,7 @@ fn a_finished_rollout_clears_a_take_back() {
     let sandbox = with_first_version();
     publish(&sandbox, 2, PLAN);
     sandbox.run("rollout back", &[]).succeeds();
-    sandbox.run("unpin", &[]).fails(5, &["consumers stay at version 1", "version 2 was aborted"]);
+    sandbox.run("unpin", &[]).fails(5, &["consumers stay at version 1", "unpin URL 2"]);
     sandbox.run("rollout start", &[]).fails(0, &[WARNING]);
     assert_eq!(marked(&sandbox, "taken_back"), [2]);
     // The entry that finishes the rollout of version 2 begins that of version 3.
@@ -137,7 +123,7 @@ fn previous_moves_only_with_a_release_semantics_21() {
     sandbox.run("pin", &["1"]).succeeds();
     publish(&sandbox, 4, &[]);
     is(2);
-    sandbox.run("unpin", &[]).succeeds();
+    sandbox.run("unpin", &["4"]).succeeds();
     is(1);
     publish(&sandbox, 5, &["--hold-back"]);
     is(1);
@@ -186,47 +172,15 @@ fn previous_does_not_lead_past_a_pin_semantics_21() {
 }
 
 #[test]
-fn advice_leads_to_a_pin_and_not_past_it() {
+fn advice_does_not_lead_past_a_pin() {
     let sandbox = with_first_version();
     publish(&sandbox, 2, &[]);
     publish(&sandbox, 3, PLAN);
-    let pin = format!("`hollowcast pin {} 2`", sandbox.dataset().display());
-    sandbox.run("rollout back", &[]).fails(0, &["may carry the same data", &pin]);
+    let diff = format!("`hollowcast diff {} 2 latest`", sandbox.dataset().display());
+    sandbox.run("rollout back", &[]).fails(0, &["later versions wait", &diff]);
     sandbox.run("pin", &["1"]).succeeds();
     sandbox.run("rollback", &["latest"]).fails(5, &["so name version 1"]);
     sandbox.run("rollout back", &[]).fails(5, &["pinned at version 1"]);
-}
-
-#[test]
-fn an_unpin_warns_unless_a_version_has_followed_the_pin() {
-    let sandbox = with_first_version();
-    publish(&sandbox, 2, &[]);
-    sandbox.run("pin", &["1"]).succeeds();
-    publish(&sandbox, 2, &[]);
-    sandbox
-        .run("unpin", &[])
-        .fails(0, &["warning: nothing has been published since the pin went back to version 1"]);
-    for (price, second_pin, warns) in [(3, "2", false), (4, "1", true)] {
-        sandbox.run("pin", &["2"]).succeeds();
-        publish(&sandbox, price, &[]);
-        sandbox.run("pin", &[second_pin, "--message=again"]).succeeds();
-        assert_eq!(sandbox.run("unpin", &[]).succeeds().stderr.contains("warning"), warns);
-    }
-}
-
-#[test]
-fn an_unpin_warns_of_a_refused_correction() {
-    let sandbox = with_first_version();
-    let unpin = || {
-        sandbox.run("pin", &["1"]).succeeds();
-        sandbox.run("unpin", &[]).succeeds().stderr
-    };
-    sandbox.run("set", &["tea", "price=0", "--require=price>0"]).fails(3, &[]);
-    assert!(unpin().contains("the last publication was refused"));
-    publish(&sandbox, 1, &[]);
-    assert_eq!(unpin(), "");
-    sandbox.publish("cut.csv", "id\ntea\n", &[]).fails(3, &[]);
-    assert!(unpin().contains("the last publication was refused"));
 }
 
 #[test]
@@ -235,7 +189,7 @@ fn a_repeated_pin_brings_a_released_ring_back() {
     publish(&sandbox, 2, &[]);
     sandbox.run("pin", &["1", "--ring=canary"]).succeeds();
     sandbox.run("pin", &["1"]).succeeds();
-    sandbox.run("unpin", &["--ring=canary"]).succeeds();
+    sandbox.run("unpin", &["2", "--ring=canary"]).succeeds();
     assert!(sandbox.run("status", &[]).stdout.contains("canary at version 2"));
     sandbox.run("pin", &["1"]).succeeds();
     assert!(!sandbox.run("status", &[]).stdout.contains("canary"));

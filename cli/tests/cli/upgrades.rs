@@ -120,7 +120,7 @@ fn a_standby_takes_over_from_the_other_release_while_consumers_of_both_follow() 
         all_serve(2);
         first.run("pin", &["1"]).succeeds();
         all_serve(1);
-        second.run("unpin", &[]).succeeds();
+        second.run("unpin", &["latest"]).succeeds();
 
         let returned = produce(&first, "returned");
         returned.logs("standing by");

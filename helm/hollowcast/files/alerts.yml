@@ -147,7 +147,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: '{{ $labels.by }} keeps readers of {{ $labels.dataset }} at a version ({{ $labels.reason }})'
-          description: Newer versions do not reach the readers until somebody runs `hollowcast unpin`.
+          description: Newer versions do not reach the readers until somebody checks one with `hollowcast diff`, and releases it with `hollowcast unpin URL VERSION`.
 
       # Will the data still fit into memory?
       - alert: HollowcastDataDoubled
@@ -365,7 +365,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A version of {{ $labels.dataset }} was aborted
-          description: Consumers have the version before it, which gets old until a good version follows.
+          description: Consumers have the version before it, which gets old until a good version follows. Check that one with `hollowcast diff`, and release it with `hollowcast unpin URL VERSION`.
 
       # Does the rollout advance? Without a controller, only the readers know of it.
       - alert: HollowcastRolloutWaiting

@@ -570,11 +570,11 @@ tests:
           - exp_labels: { severity: warning, dataset: airports }
             exp_annotations:
               summary: A version of airports was aborted
-              description: Consumers have the version before it, which gets old until a good version follows.
+              description: Consumers have the version before it, which gets old until a good version follows. Check that one with `hollowcast diff`, and release it with `hollowcast unpin URL VERSION`.
           - exp_labels: { severity: warning, dataset: flags }
             exp_annotations:
               summary: A version of flags was aborted
-              description: Consumers have the version before it, which gets old until a good version follows.
+              description: Consumers have the version before it, which gets old until a good version follows. Check that one with `hollowcast diff`, and release it with `hollowcast unpin URL VERSION`.
       - alertname: HollowcastRolloutTakenBack
         eval_time: 40m
 

@@ -7,6 +7,7 @@ use anyhow::Result;
 use hollowcast::consumer::Memory;
 use hollowcast::operator::Operator;
 use hollowcast::producer::{CountChange, CycleOptions, Limit};
+use hollowcast::rollout::Staging;
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::{Observed, infer};
 use hollowcast::{Consumer, Dataset, Producer, Store, Version};
@@ -104,6 +105,13 @@ impl Airports {
         let refused = airports.producer.cycle_with(options, |_| Ok(())).await;
         assert!(refused.is_err(), "a release without airports was published");
         Ok(airports)
+    }
+
+    /// Ends the hold of a release that follows the rollback.
+    pub(crate) async fn release_newest(&self) -> Result<()> {
+        let mut operator = Operator::new(&self.dataset, "operator@desk-7");
+        operator.unpin_at("", self.producer.version(), Staging::Now).await?;
+        Ok(())
     }
 
     pub(crate) async fn publish_release(&mut self, release: usize) -> Result<()> {

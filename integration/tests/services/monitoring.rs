@@ -93,7 +93,7 @@ fn alerts_fire_and_resolve_and_the_dashboard_has_data() {
         for service in [&producer, &standby, &reader] {
             check_metrics(service).await?;
         }
-        services.run(&["unpin", "s3://reference/airports"]).await?;
+        services.run(&["unpin", "s3://reference/airports", "latest"]).await?;
         fires(&prometheus, "HollowcastReadersHeld", false).await?;
 
         drop((producer, standby));

@@ -36,7 +36,7 @@ fn each_writer_refuses_a_dataset_that_was_copied_to_garage() {
         for line in [
             "publish URL 1.csv",
             "pin URL 1",
-            "unpin URL",
+            "unpin URL latest",
             "rollback URL 1",
             "snapshot URL",
             "rules URL --require runways>0",

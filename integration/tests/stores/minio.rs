@@ -42,7 +42,7 @@ fn the_policies_of_the_page_let_producers_write_and_consumers_only_read() {
             "publish URL 2.csv",
             "snapshot URL",
             "pin URL 1",
-            "unpin URL",
+            "unpin URL latest",
             "rollback URL 1",
             "retain URL --keep 1 --max-age 0s",
         ] {

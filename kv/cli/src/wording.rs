@@ -64,11 +64,11 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         | Advice::NewType
         | Advice::NoKey
         | Advice::Parts(_)
-        | Advice::PinRing { .. }
         | Advice::PublishHeldBack
         | Advice::PublishWithPlan
         | Advice::Repair { .. }
         | Advice::RollBack(_)
+        | Advice::Unpin { .. }
         | Advice::UnpinNow
         | Advice::UnpinWithPlan
         | Advice::WaitOrTakeOver => command_line(advice),

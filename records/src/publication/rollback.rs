@@ -16,7 +16,7 @@ use crate::internal::shell::quoted;
 
 /// Pins the consumers at an older version, publishes its content as a new version, and releases the consumers.
 ///
-/// Consumers that are pinned already stay so. A live producer and a break that is not accepted are refused before the
+/// If the next version is a complete one, it is held back. Consumers that are pinned already stay so. A live producer and a break that is not accepted are refused before the
 /// pin. After a later failure, consumers stay at the older version, and the same rollback can run again.
 pub struct Rollback {
     dataset: Dataset,
@@ -58,7 +58,7 @@ impl Rollback {
         if published.is_err() && before.target(DEFAULT_RING).hold.as_ref().is_some_and(|hold| hold.why == why)
         {
             notice(&format!(
-                "consumers are pinned at version {version} now: correct the error below and run the command again, or release them with `hollowcast unpin`"
+                "consumers are pinned at version {version} now: correct the error below and run the command again, or release them with `hollowcast unpin URL VERSION`"
             ));
         }
         let (outcome, after) = published?;
@@ -93,7 +93,7 @@ async fn refuse_live_producer(producer: &mut Standby, dataset: &Dataset, version
         error.with_message(
             format!(
                 "{facts}; nothing was changed\n  to send consumers back, run `hollowcast pin {url} {version}`\n  \
-                 then correct the producer's source, and run `hollowcast unpin {url}`"
+                 then correct the producer's source, and run `hollowcast unpin {url} VERSION`"
             )
             .into(),
         )
@@ -119,7 +119,7 @@ async fn publish(
 async fn refuse_rollback_of_fed(dataset: &Dataset, version: Version) -> Result<()> {
     let chain = Chain::open(dataset).await?;
     let advice = format!(
-        "send consumers back with `hollowcast pin URL {version}`, correct the records in their source, and then run `hollowcast unpin`"
+        "send consumers back with `hollowcast pin URL {version}`, correct the records in their source, and then run `hollowcast unpin URL VERSION`"
     );
     chain
         .readable(chain.entry().latest)

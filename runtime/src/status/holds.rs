@@ -8,7 +8,7 @@ use hollowcast::internal::log::{HoldReason, LogEntry, Lookback};
 use hollowcast::rollout::{Rollout, RolloutState, Status, Verdict};
 use hollowcast::{Dataset, Result};
 use hollowcast_records::internal::describe::holds::{DEFAULT_RING, held_elsewhere, held_text};
-use hollowcast_records::internal::describe::rollouts::{holding_rollout, pin_advice, situation};
+use hollowcast_records::internal::describe::rollouts::{holding_rollout, situation};
 use hollowcast_records::internal::shell::quoted;
 
 use super::Severity::{Delay, Problem};
@@ -24,10 +24,10 @@ impl Diagnosis {
         let newest = entry.latest_version();
         for (target, hold) in held_elsewhere(entry).filter(|(_, hold)| !hold.reason.is_of_rollout()) {
             let unpin = match target.ring.as_str() {
-                DEFAULT_RING => "unpin".to_owned(),
+                DEFAULT_RING => format!("unpin URL {newest}"),
                 // A version is held back from all rings together, and released to them together.
                 _ if !target.is_pinned() && entry.target(DEFAULT_RING).hold.is_some() => continue,
-                ring => format!("unpin --ring {}", quoted(ring)),
+                ring => format!("unpin URL {newest} --ring {}", quoted(ring)),
             };
             let kind = if hold.reason == HoldReason::Pinned { "pinned" } else { "held_back" };
             let held = held_text(target, hold);
@@ -40,7 +40,7 @@ impl Diagnosis {
         }
         let Some(rollout) = holding_rollout(entry) else { return };
         let (text, status) = (rollout_text(entry, rollout), self.command("rollout status"));
-        if rollout.holds_back {
+        if rollout.holds_back && rollout.is_active() {
             self.add_hold("held_back", &format!("version {newest} is held back"), status.clone());
         }
         match rollout.state {
@@ -50,8 +50,9 @@ impl Diagnosis {
                 self.add_hold("halted", &text, status);
             }
             _ => {
-                let advice = pin_advice(entry, "URL").map(|advice| format!("; {advice}"));
-                self.add_hold("taken_back", &(text + &advice.unwrap_or_default()), status);
+                let text = format!("{text}; if version {newest} is good, run `unpin URL {newest}`");
+                let next = format!("{} {} {newest}", self.command("diff"), rollout.before.version);
+                self.add_hold("taken_back", &text, next);
             }
         }
     }
@@ -109,6 +110,7 @@ impl Diagnosis {
 fn rollout_text(entry: &LogEntry, rollout: &Rollout) -> String {
     match entry.latest_version() {
         newest if newest == rollout.version.version => situation(entry),
+        newest if !rollout.is_active() => format!("version {newest} waits: {}", situation(entry)),
         newest => format!("version {newest} waits for an earlier rollout: {}", situation(entry)),
     }
 }

@@ -69,7 +69,7 @@ pub(super) fn settings(advice: &Advice) -> String {
         Advice::Term(term) => name(term).unwrap_or_else(|| command_line(advice)),
         Advice::Adopt | Advice::Repair { .. } | Advice::ShowSchema => command_line(advice),
         // Only people move consumers.
-        Advice::PinRing { .. } | Advice::RollBack(_) | Advice::UnpinNow | Advice::UnpinWithPlan => {
+        Advice::RollBack(_) | Advice::Unpin { .. } | Advice::UnpinNow | Advice::UnpinWithPlan => {
             command_line(advice)
         }
         // The service publishes no changes.

@@ -5,7 +5,8 @@ use std::net::SocketAddr;
 
 use hollowcast::rollout::{Controller, Plan};
 use hollowcast::{Operator, Result};
-use serde::Deserialize;
+use serde::de::Error;
+use serde::{Deserialize, Deserializer};
 
 use super::prometheus::{PrometheusCheck, PrometheusConfiguration};
 use super::webhook::{WebhookCheck, WebhookConfiguration};
@@ -46,7 +47,8 @@ impl Configuration for ControllerConfiguration {
 #[serde(deny_unknown_fields)]
 pub struct RolloutConfiguration {
     plan: Policy,
-    checks: Vec<String>,
+    #[serde(deserialize_with = "stated_names")]
+    checks: Option<Vec<String>>,
     prometheus: Vec<PrometheusConfiguration>,
     webhook: Vec<WebhookConfiguration>,
 }
@@ -71,6 +73,21 @@ impl TryFrom<String> for Policy {
     }
 }
 
+/// Reads a list, or the names of a variable, which commas separate. An empty string is `None`.
+fn stated_names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<String>>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Names {
+        List(Vec<String>),
+        Text(String),
+    }
+    Ok(match Names::deserialize(deserializer).map_err(|_| D::Error::custom("expected a list of names"))? {
+        Names::List(names) => Some(names),
+        Names::Text(text) if text.is_empty() => None,
+        Names::Text(text) => Some(text.split(',').map(|name| name.trim().to_owned()).collect()),
+    })
+}
+
 impl RolloutConfiguration {
     /// Adds the configured checks to a controller.
     ///
@@ -92,7 +109,7 @@ impl RolloutConfiguration {
         let policy = match &self.plan {
             Policy::Unchanged => return Ok(()),
             Policy::Off => None,
-            Policy::Plan(plan) => Some(plan.clone().with_checks(&self.checks)?),
+            Policy::Plan(plan) => Some(self.with_stated_checks(plan)?),
         };
         operator.set_policy(policy).await.map(drop)
     }
@@ -103,10 +120,19 @@ impl RolloutConfiguration {
         let policy = match &self.plan {
             Policy::Unchanged => String::new(),
             Policy::Off => "removes the policy for rollouts\n".to_owned(),
-            Policy::Plan(plan) if self.checks.is_empty() => format!("rolls out by {plan} without checks\n"),
-            Policy::Plan(plan) => format!("rolls out by {plan}, checked by {}\n", self.checks.join(", ")),
+            Policy::Plan(plan) => match self.checks.as_deref() {
+                None => {
+                    format!("rolls out by {plan}, checked by the gates of the policy, or else by reports\n")
+                }
+                Some([]) => format!("rolls out by {plan} without checks\n"),
+                Some(checks) => format!("rolls out by {plan}, checked by {}\n", checks.join(", ")),
+            },
         };
         self.names().fold(policy, |text, name| format!("{text}has the rollout gate {name}\n"))
+    }
+
+    fn with_stated_checks(&self, plan: &Plan) -> Result<Plan> {
+        self.checks.iter().try_fold(plan.clone(), Plan::with_checks)
     }
 
     fn names(&self) -> impl Iterator<Item = &str> {
@@ -123,16 +149,16 @@ impl RolloutConfiguration {
                 format!("two rollout gates are called {name}: rename one of them"),
             ));
         }
-        if let Some(name) = self.checks.iter().find(|name| !known.contains(name.as_str())) {
+        if let Some(name) = self.checks.iter().flatten().find(|name| !known.contains(name.as_str())) {
             return Err(refuse(format!(
                 "there is no rollout gate {name}: add it to rollout.prometheus or rollout.webhook"
             )));
         }
         match &self.plan {
             Policy::Plan(plan) => {
-                plan.clone().with_checks(&self.checks).map(drop).map_err(|error| refuse(error.to_string()))
+                self.with_stated_checks(plan).map(drop).map_err(|error| refuse(error.to_string()))
             }
-            Policy::Unchanged if self.checks != [Plan::REPORTS] => {
+            Policy::Unchanged if self.checks.as_ref().is_some_and(|checks| *checks != [Plan::REPORTS]) => {
                 Err(refuse("these are the gates of rollout.plan, which is empty: set it too".to_owned()))
             }
             _ => Ok(()),

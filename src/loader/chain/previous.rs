@@ -11,7 +11,7 @@ use crate::identifiers::Version;
 use crate::log::{LogEntry, LogSearch, Rollout, RolloutState, Target};
 
 /// The most [interventions](LogEntry::interventions) during one hold that a search passes.
-const INTERVENTIONS: usize = 256;
+pub(super) const INTERVENTIONS: usize = 256;
 
 /// A version that was released, and the one that everyone had until then.
 struct Release {
@@ -89,18 +89,18 @@ impl Chain {
         Error::new(ErrorKind::NotFound, format!("there is no previous version: {reason}; {kept}"))
     }
 
-    fn kept_versions(&self) -> String {
+    pub(super) fn kept_versions(&self) -> String {
         let (oldest, latest) = (self.entry.oldest_version(), self.entry.latest_version());
         format!("those from {oldest} to {latest} are kept, and `hollowcast versions` describes them")
     }
 }
 
-fn everyone(entry: &LogEntry) -> &Target {
+pub(super) fn everyone(entry: &LogEntry) -> &Target {
     entry.target("")
 }
 
 /// Tells whether no intervention lies between two entries, and everyone has the same target in both.
-fn is_unchanged(one: &LogEntry, other: &LogEntry) -> bool {
+pub(super) fn is_unchanged(one: &LogEntry, other: &LogEntry) -> bool {
     one.interventions() == other.interventions() && everyone(one) == everyone(other)
 }
 

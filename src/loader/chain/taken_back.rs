@@ -36,7 +36,7 @@ pub struct TakenBack {
 
 impl TakenBack {
     /// Returns the error for a command that would give the version to consumers.
-    pub(crate) fn refusal(self, advice: impl Into<Message>) -> Error {
+    fn refusal(self, advice: impl Into<Message>) -> Error {
         let error = Error::from(LogError::from(RolloutError::TakenBack(self.original)));
         error.with_message(Message::new(format!("{self}; ")) + advice)
     }
@@ -83,31 +83,22 @@ impl Reach {
 type Content = BTreeMap<String, Fingerprint>;
 
 /// The rollouts of a dataset, as far as they were read.
-pub(crate) struct RolloutHistory {
+pub(super) struct RolloutHistory {
     chain: Chain,
     search: LogSearch,
     /// `None` if the manifest is deleted or damaged.
     contents: HashMap<ManifestReference, Option<Content>>,
-    /// Whether a search has met a rollout that was taken back.
-    pub(crate) has_take_backs: bool,
 }
 
 impl RolloutHistory {
-    pub(crate) fn new(chain: &Chain) -> Self {
+    pub(super) fn new(chain: &Chain) -> Self {
         let search = LogSearch::new(&chain.dataset, &chain.entry);
-        Self { chain: chain.clone(), search, contents: HashMap::new(), has_take_backs: false }
-    }
-
-    /// Moves to a later tail.
-    pub(crate) fn follow(&mut self, tail: &LogEntry) {
-        self.chain.entry = tail.clone();
-        self.search.follow(tail);
+        Self { chain: chain.clone(), search, contents: HashMap::new() }
     }
 
     /// Tells whether `version` was taken back, or repeats the records of a version that was.
-    pub(crate) async fn taken_back(&mut self, version: Version) -> Result<Option<TakenBack>> {
+    async fn taken_back(&mut self, version: Version) -> Result<Option<TakenBack>> {
         let ended = self.ended(version..=version, Reach::FOR_ONE_VERSION).await?;
-        self.has_take_backs |= ended.iter().any(|rollout| rollout.is_taken_back);
         let result = |rollout: &Ended| {
             let (original, instead) = (rollout.version.version, rollout.before.version);
             rollout.is_taken_back.then_some(TakenBack { version, original, instead })
@@ -128,22 +119,8 @@ impl RolloutHistory {
         Ok(None)
     }
 
-    /// Returns the version that the latest rollout has taken back, if the newest one was already waiting then.
-    pub(crate) async fn taken_back_before_newest(&mut self) -> Result<Option<Version>> {
-        let tail = self.search.tail();
-        let rollout = tail.rollout.as_ref().filter(|rollout| rollout.state == RolloutState::TakenBack);
-        let Some(rollout) = rollout.filter(|rollout| rollout.version.version < tail.latest_version()) else {
-            return Ok(None);
-        };
-        let is_after = |entry: &LogEntry| {
-            entry.rollout.as_ref().is_some_and(|it| it.number == rollout.number && it.state == rollout.state)
-        };
-        let before = self.search.last_before(tail.sequence, is_after).await?;
-        Ok(before.filter(|entry| entry.latest == tail.latest).map(|_| rollout.version.version))
-    }
-
     /// Compares two versions by their manifests. A version that is no longer kept equals no other.
-    pub(crate) async fn have_equal_records(
+    pub(super) async fn have_equal_records(
         &mut self,
         one: ManifestReference,
         other: ManifestReference,
@@ -251,9 +228,12 @@ impl Chain {
 
     /// Resolves the name of a version that consumers are to get. A time and `latest` must not name one that was
     /// taken back, and `previous` must not lead past a pin, because their author may not know which version they
-    /// stand for.
+    /// stand for. A time stands for the version that everyone had then.
     pub async fn resolve_for_consumers(&self, name: VersionName) -> Result<Version> {
-        let version = self.resolve(name).await?;
+        let version = match (name, self.resolve(name).await?) {
+            (VersionName::At(time), newest) => self.served_at(time, newest).await?,
+            (_, version) => version,
+        };
         if name == VersionName::Previous {
             self.refuse_previous_above_pin(version)?;
         }

@@ -28,7 +28,7 @@ pub struct Rollout {
     pub why: String,
     /// The number of rollouts in a row that were taken back, up to and including this one.
     pub taken_back: u32,
-    /// Whether a newer version was held back, so that no rollout follows by itself.
+    /// Whether a person has taken it back, or a newer version was held back, so that no rollout follows by itself.
     pub holds_back: bool,
 }
 
@@ -107,6 +107,21 @@ impl RolloutStateText for RolloutState {
 impl fmt::Display for RolloutState {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.write_str(if *self == Self::TakenBack { "taken back" } else { self.text() })
+    }
+}
+
+/// Methods of [`LogEntry`] that only Hollowcast's own crates use.
+pub trait EntryHolds {
+    /// Whether an abort or a rollback keeps the newest version from everyone. Unlike a pin or a review, nobody has
+    /// chosen such a hold.
+    #[must_use]
+    fn withholds_newest(&self) -> bool;
+}
+
+impl EntryHolds for LogEntry {
+    fn withholds_newest(&self) -> bool {
+        let hold = self.target("").hold.as_ref();
+        hold.is_some_and(|hold| hold.reason == HoldReason::TakenBack || hold.follows_rollback())
     }
 }
 

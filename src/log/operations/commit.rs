@@ -4,11 +4,13 @@ use super::Operation;
 use super::claim::fenced;
 use super::thinning::with_snapshot;
 use crate::identifiers::{Epoch, Nonce, Version};
+use crate::log::entry::rollout::EntryHolds;
 use crate::log::entry::{
     EntryKind, Hold, HoldReason, LogEntry, ManifestReference, Rollout, SnapshotReference,
 };
 use crate::log::error::LogError;
 use crate::log::plan::Staging;
+use crate::log::ring::EVERYONE;
 
 /// Makes a version the newest one (rule R3). Rings without a hold move to it, unless it is held back or begins a rollout (rule R8).
 #[derive(Clone, Debug)]
@@ -27,6 +29,9 @@ pub struct Commit {
     pub hold_back: Option<Hold>,
     /// How the version reaches the rings, unless it is held back.
     pub staging: Staging,
+    /// Whether a person has chosen the content with a rollback, which ends any rollout and the hold of an abort or of
+    /// another rollback.
+    pub is_rollback: bool,
 }
 
 impl Operation for Commit {
@@ -72,17 +77,20 @@ impl Commit {
     }
 
     fn release(&self, next: &mut LogEntry) {
-        use HoldReason::{HeldBack, TakenBack};
+        use HoldReason::{Halted, RollingOut, TakenBack};
         let (has_tries, holds_back) = match &next.rollout {
             Some(last) => (last.taken_back < Rollout::TRIES, last.holds_back),
             None => (true, false),
         };
+        let may_retry = has_tries && !holds_back;
+        let ends_hold = self.is_rollback && (next.active_rollout().is_some() || next.withholds_newest());
         match (next.common_hold(), &self.staging) {
+            _ if ends_hold => next.gather(next.latest, None),
             (None, Staging::ByPolicy) if next.policy.is_some() => next.begin(next.policy.clone()),
-            (None | Some(HeldBack), Staging::Plan(plan)) => next.begin(Some(plan.clone())),
-            (Some(TakenBack), Staging::Plan(plan)) if has_tries => next.begin(Some(plan.clone())),
-            (Some(TakenBack), Staging::ByPolicy) if has_tries && !holds_back => next.begin(next.next_plan()),
-            (Some(hold), Staging::Now) if hold.is_of_rollout() => next.gather(next.latest, None),
+            (None, Staging::Plan(plan)) => next.begin(Some(plan.clone())),
+            (Some(TakenBack), Staging::Plan(plan)) if may_retry => next.begin(Some(plan.clone())),
+            (Some(TakenBack), Staging::ByPolicy) if may_retry => next.begin(next.next_plan()),
+            (Some(RollingOut | Halted), Staging::Now) if !holds_back => next.gather(next.latest, None),
             _ => {}
         }
         for target in next.targets.iter_mut().filter(|target| target.hold.is_none()) {
@@ -92,6 +100,10 @@ impl Commit {
 }
 
 fn hold_back(next: &mut LogEntry, hold: &Hold) {
+    // The end of the rollout would leave a hold that looks like a review.
+    if hold.follows_rollback() && next.active_rollout().is_some() {
+        next.gather(next.target(EVERYONE).manifest, None);
+    }
     if next.common_hold().is_some_and(HoldReason::is_of_rollout)
         && let Some(rollout) = &mut next.rollout
     {
@@ -118,6 +130,7 @@ mod tests {
             snapshot: None,
             hold_back: None,
             staging: Staging::ByPolicy,
+            is_rollback: false,
         }
     }
 

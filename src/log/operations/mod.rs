@@ -6,6 +6,7 @@ mod commit;
 mod floor;
 mod loadable;
 mod pin;
+mod release;
 mod rings;
 mod rollout;
 mod thinning;
@@ -18,6 +19,7 @@ pub(crate) use floor::RaiseFloor;
 pub use loadable::Bases;
 pub(crate) use loadable::IfLoadable;
 pub use pin::{Pin, Unpin};
+pub use release::{HoldHistory, Release};
 pub use rollout::{Decide, Decision, SetPolicy, StartRollout};
 
 use super::entry::LogEntry;

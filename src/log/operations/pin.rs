@@ -53,9 +53,8 @@ impl Pin {
     ///
     /// A pin replaces an equal one with another explanation. Otherwise, removing the old pin by its explanation would remove both.
     fn keeps(&self, target: &Target) -> bool {
-        let Some(hold) = target.hold.as_ref().filter(|hold| !hold.reason.is_of_rollout()) else {
-            return false;
-        };
+        let is_chosen = |hold: &&Hold| !hold.reason.is_of_rollout() && !hold.follows_rollback();
+        let Some(hold) = target.hold.as_ref().filter(is_chosen) else { return false };
         let is_pinned_there = hold.reason == HoldReason::Pinned && target.manifest == Some(self.manifest);
         let is_other = hold.why != self.why;
         (is_pinned_there && (self.why.is_empty() || !is_other)) || (self.yields && is_other)
@@ -65,6 +64,8 @@ impl Pin {
 /// Removes the hold of a ring, which then follows the newest version again (rule R8). Ring "" takes all rings along that are not pinned.
 ///
 /// With a plan, ring "" begins a rollout instead. With a plan or during a rollout, any other ring joins the rest of the fleet.
+///
+/// It does not ask what the ring gets. Operators append a [`Release`](super::Release), which does.
 #[derive(Clone, Debug)]
 pub struct Unpin {
     /// The dataset.
@@ -88,11 +89,8 @@ impl Operation for Unpin {
             return Ok(None);
         };
         let is_forced = self.ring == EVERYONE && self.staging == Staging::Now;
-        if let Some(rollout) = tail.rollout.as_ref().filter(|_| hold.reason.is_of_rollout() && !is_forced) {
-            return Err(match hold.reason {
-                HoldReason::TakenBack => RolloutError::TakenBack(rollout.version.version).into(),
-                _ => RolloutError::Active(rollout.to_string()).into(),
-            });
+        if let Some(rollout) = tail.active_rollout().filter(|_| hold.reason.is_of_rollout() && !is_forced) {
+            return Err(RolloutError::Active(rollout.to_string()).into());
         }
         let mut next = LogEntry { kind: EntryKind::Unpin, ..tail.clone() };
         next.targets[place].hold = None;

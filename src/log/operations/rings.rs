@@ -27,7 +27,7 @@ impl LogEntry {
             number: Sequence(self.sequence.0 + 1),
             version,
             before,
-            plan,
+            plan: plan.inheriting(self.policy.as_ref().or(failed.map(|failed| &failed.plan))),
             reached: 0,
             state: RolloutState::Running,
             by: String::new(),

@@ -13,7 +13,7 @@ const WHY_LENGTH: usize = 500;
 /// Sets the plan that every commit follows, or removes it.
 ///
 /// Removing it also forgets a rollout that holds no ring, so that later entries have format 1 again. One that was
-/// taken back stays as long as everyone is held, because the unpin must know of it.
+/// taken back stays as long as everyone is held, so that it is still known as aborted.
 #[derive(Clone, Debug)]
 pub struct SetPolicy {
     /// The dataset.
@@ -29,7 +29,8 @@ impl Operation for SetPolicy {
         let is_needed = self.plan.is_some()
             || tail.common_hold().is_some_and(|hold| hold.is_of_rollout() || is_taken_back);
         let rollout = tail.rollout.clone().filter(|_| is_needed);
-        let next = LogEntry { policy: self.plan.clone(), rollout, ..tail.clone() };
+        let policy = self.plan.clone().map(|plan| plan.inheriting(tail.policy.as_ref()));
+        let next = LogEntry { policy, rollout, ..tail.clone() };
         Ok((next != *tail).then_some(LogEntry { kind: EntryKind::Policy, ..next }))
     }
 }
@@ -87,6 +88,8 @@ pub struct Decide {
     pub state: RolloutState,
     /// The decision.
     pub decision: Decision,
+    /// Whether a person has decided. Only a person then releases the versions after one that is taken back.
+    pub is_by_person: bool,
     /// The author. For information only.
     pub by: String,
     /// The author's explanation.
@@ -94,11 +97,20 @@ pub struct Decide {
 }
 
 impl Decide {
-    /// Decides on the rollout of `seen`. Fails if there is none.
+    /// Decides on the rollout of `seen`, as a controller. Fails if there is none.
     pub fn on(seen: &LogEntry, decision: Decision, by: &str, why: &str) -> Result<Self, LogError> {
         let Rollout { number, reached, state, .. } = *seen.rollout.as_ref().ok_or(RolloutError::None)?;
         let (by, why) = (by.to_owned(), why.chars().take(WHY_LENGTH).collect());
-        Ok(Self { dataset: seen.dataset, rollout: number, reached, state, decision, by, why })
+        Ok(Self {
+            dataset: seen.dataset,
+            rollout: number,
+            reached,
+            state,
+            decision,
+            is_by_person: false,
+            by,
+            why,
+        })
     }
 
     /// Whether the decision still counts. A version that is bad in one ring is bad in later ones too.
@@ -118,7 +130,9 @@ impl Operation for Decide {
         }
         let everyone = tail.target(EVERYONE);
         let is_served = everyone.manifest == Some(rollout.version) && !everyone.is_pinned();
-        let holds_back = rollout.holds_back || tail.common_hold() == Some(HoldReason::HeldBack);
+        let holds_back = rollout.holds_back
+            || tail.common_hold() == Some(HoldReason::HeldBack)
+            || (self.is_by_person && self.decision == Decision::Back);
         let decided = Rollout { by: self.by.clone(), why: self.why.clone(), holds_back, ..rollout.clone() };
         let mut next = LogEntry { kind: self.decision.into(), ..tail.clone() };
         match (self.decision, rollout.state) {
@@ -131,7 +145,11 @@ impl Operation for Decide {
             }
             (Decision::Halt, Halted) => return Ok(None),
             (Decision::Back, TakenBack) if tail.common_hold() == Some(HoldReason::TakenBack) => {
-                return Ok(None);
+                if holds_back == rollout.holds_back {
+                    return Ok(None);
+                }
+                // A person confirms the abort of a controller.
+                next.rollout = Some(Rollout { holds_back, ..rollout.clone() });
             }
             _ => return Err(RolloutError::Over(rollout.to_string()).into()),
         }

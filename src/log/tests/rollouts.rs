@@ -39,6 +39,11 @@ impl Story {
         let (by, why) = (String::new(), String::new());
         match &action.split(' ').collect::<Vec<_>>()[..] {
             ["commit", rest @ ..] => self.append(&Commit { staging: staging(rest), ..commit }),
+            ["rollback"] => self.append(&Commit { staging: Staging::Now, is_rollback: true, ..commit }),
+            ["complete"] => {
+                self.append(&Commit { hold_back: Some(Hold::after_rollback(by, Version(1))), ..commit })
+            }
+            ["abort"] => self.append(&Decide { is_by_person: true, ..self.decide(Decision::Back)? }),
             ["hold-back"] => self.append(&Commit {
                 hold_back: Some(Hold { reason: HoldReason::HeldBack, by, why }),
                 ..commit
@@ -137,7 +142,6 @@ fn only_a_person_begins_again_after_three_were_taken_back_r8() {
         BEGUN,
         ("commit", "canary=2 10%=1 100%=1 RollingOut"),
         ("back", "100%=1 TakenBack"),
-        ("unpin 100%", "version 2 was aborted"),
         ("commit", "canary=4 10%=1 100%=1 RollingOut"),
         ("back", "100%=1 TakenBack"),
         ("commit eu,100%", "eu=5 100%=1 RollingOut"),
@@ -165,6 +169,35 @@ fn a_version_that_is_held_back_waits_for_a_person_r8() {
         ("commit", "100%=1 TakenBack"),
         ("start", "eu=4 100%=1 RollingOut"),
     ]);
+}
+
+#[test]
+fn no_commit_but_a_rollback_ends_the_hold_of_a_person_semantics_21() {
+    let stays = |targets| ["commit", "commit plan", "commit now"].map(|action| (action, targets));
+    let (aborted, held) = ("100%=1 TakenBack", "100%=1 HeldBack");
+    let rollback = [("rollback", "100%=6")];
+    Story::tell(&[&[BEGUN, ("abort", aborted)][..], &stays(aborted), &rollback].concat());
+    Story::tell(&[&[BEGUN, ("back", aborted), ("abort", aborted)][..], &stays(aborted)].concat());
+    Story::tell(&[&[("complete", held)][..], &stays(held), &rollback].concat());
+    Story::tell(&[&[("hold-back", held)][..], &stays(held), &[("rollback", held)]].concat());
+    Story::tell(&[BEGUN, ("back", aborted), ("commit now", aborted)]);
+    Story::tell(&[BEGUN, ("complete", held), ("pin 100% 2", "100%=2 Pinned")]);
+    Story::tell(&[BEGUN, ("hold-back", BEGUN.1), ("commit now", BEGUN.1)]);
+}
+
+#[test]
+fn a_plan_keeps_the_gates_of_the_policy_unless_it_states_its_own() {
+    let mut story = Story::tell(&[]);
+    let gated = |gate: &str| Some(PLAN.parse::<Plan>().unwrap().with_checks([gate]).unwrap());
+    story.append(&SetPolicy { dataset: story.0.dataset, plan: gated("errors") }).unwrap();
+    for action in ["policy eu,100%", "commit us,100%"] {
+        story.act(action).unwrap();
+    }
+    let checks = |story: &Story| story.0.rollout.as_ref().unwrap().plan.checks().to_vec();
+    assert_eq!(checks(&story), ["errors"]);
+    story.act("back").unwrap();
+    story.append(&StartRollout { dataset: story.0.dataset, plan: gated("reports") }).unwrap();
+    assert_eq!(checks(&story), ["reports"]);
 }
 
 #[test]

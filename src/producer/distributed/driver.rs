@@ -281,7 +281,7 @@ async fn conclude(
             let bytes = prepared.blobs.bytes(FinishedBlob::length);
             producer.tracker.reach(CycleStep::Prepared { changes: &prepared.counts, bytes });
             producer.tracker.reach(CycleStep::Validated { verdicts: &verdicts });
-            let publication = producer.publish(*prepared, build.options.clone(), None).await?;
+            let publication = producer.publish(*prepared, build.options.clone(), CycleKind::Full).await?;
             Ok(Some(CycleOutcome::Published(Box::new(publication))))
         }
     }

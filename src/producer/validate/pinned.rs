@@ -2,6 +2,8 @@
 //!
 //! A correction differs from a bad version as much as that differs from a good one, so limits on change would refuse
 //! it. But consumers go from the pinned version to the correction, and never see that difference.
+//!
+//! The hold after a person's abort or after a rollback counts as a pin.
 
 use std::sync::Arc;
 
@@ -133,7 +135,7 @@ async fn pin_that_could_help(
         tracing::warn!(%error, "the log cannot be read, so the limits on change ignore any new pin");
     }
     let entry = &tail.known()?.entry;
-    let version = entry.pinned_version().filter(|pinned| *pinned < entry.latest_version())?;
+    let version = entry.fallback_version().filter(|pinned| *pinned < entry.latest_version())?;
     Some((Chain::at(tail.dataset(), entry.clone()), version))
 }
 

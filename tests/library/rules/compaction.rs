@@ -16,6 +16,7 @@ use super::fixture::{Events, Fixture, hourly_polls};
 use super::store::Answer;
 use crate::support::cities::{add, add_many, cities, city_map, delete, schema, upsert};
 use crate::support::published;
+use crate::support::releases::release_newest;
 use crate::support::waiting::until;
 
 /// Compacts after three sections of changes. Very few changes are reason enough for a new base.
@@ -205,7 +206,7 @@ async fn a_compacted_state_moves_back_and_forward_semantics_16_21() {
     assert_eq!(consumer.refresh().await.unwrap().to.0, 2);
     let renamed = |state: &State| cities(state).values().filter(|name| *name == "New").count();
     assert_eq!(renamed(&consumer.read()), 1);
-    operator.unpin("").await.unwrap();
+    release_newest(&mut operator).await;
     assert_eq!(consumer.refresh().await.unwrap().to.0, 4);
     assert_eq!(cities(&consumer.read()), cities(producer.state()));
     assert_eq!(city_map(&[(0, "New")])[&0], cities(&consumer.read())[&0]);

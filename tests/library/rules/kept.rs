@@ -12,6 +12,7 @@ use object_store::{ObjectStore, ObjectStoreExt};
 use super::fixture::Fixture;
 use crate::support::cities::{add, cities, city_map, schema, upsert};
 use crate::support::published;
+use crate::support::releases::release_newest;
 
 const FIRST: [(u32, &str); 2] = [(1, "Rome"), (2, "Oslo")];
 
@@ -59,7 +60,7 @@ async fn going_back_to_a_kept_state_fetches_nothing_semantics_21() {
     assert_eq!(consumer.read().fingerprint(), fingerprint);
     assert_eq!(goes(&fixture, &consumer, 4).await, RefreshRoute::Kept);
     assert!(Arc::ptr_eq(&first, &consumer.state()), "the same state in memory");
-    fixture.operator().unpin("").await.unwrap();
+    release_newest(&mut fixture.operator()).await;
     assert_eq!(consumer.refresh().await.unwrap().route, None);
     grow(&mut producer, 5, &[]).await;
     assert_eq!(
@@ -79,7 +80,7 @@ async fn the_state_used_longest_ago_is_dropped_first_semantics_21() {
     grow(&mut producer, 3, &[&consumer]).await;
     assert_eq!(goes(&fixture, &consumer, 1).await, RefreshRoute::Kept);
     assert_eq!(goes(&fixture, &consumer, 2).await, RefreshRoute::Kept);
-    fixture.operator().unpin("").await.unwrap();
+    release_newest(&mut fixture.operator()).await;
     consumer.refresh().await.unwrap();
     // Versions 1 and 2 are kept, and 2 was used last. Version 4 makes 3 a kept state, and 1 is dropped.
     grow(&mut producer, 4, &[&consumer]).await;

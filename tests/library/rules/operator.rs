@@ -13,6 +13,7 @@ use crate::support::cities::{
     add, cities, city_map, delete, later_city, later_schema, schema, text_record, upsert,
 };
 use crate::support::published;
+use crate::support::releases::release_newest;
 
 const FIRST: [(u32, &str); 2] = [(1, "Rome"), (2, "Oslo")];
 
@@ -41,7 +42,7 @@ async fn a_pin_holds_all_consumers_while_versions_are_published_semantics_21_r8(
     assert!(fixture.operator().pin("", Version(3), "better").await.unwrap().is_new);
     assert_eq!(consumer.refresh().await.unwrap().to.0, 3);
 
-    assert!(fixture.operator().unpin("").await.unwrap().is_new);
+    assert!(release_newest(&mut fixture.operator()).await.is_new);
     assert_eq!(consumer.refresh().await.unwrap().to.0, 6);
     assert_eq!(consumer.read().fingerprint(), producer.state().fingerprint());
     assert!(!fixture.operator().unpin("").await.unwrap().is_new);
@@ -90,7 +91,7 @@ async fn a_version_that_is_held_back_waits_for_its_release_semantics_21_r8() {
     assert_eq!((producer.version().0, consumer.refresh().await.unwrap().to.0), (3, 1));
     assert_eq!(fixture.consumer().await.read().version().0, 1, "new consumers start there too");
 
-    let released = fixture.operator().unpin("").await.unwrap();
+    let released = release_newest(&mut fixture.operator()).await;
     assert!(released.is_new);
     assert_eq!(consumer.refresh().await.unwrap().to.0, 3);
     grow(&mut producer, 1).await;

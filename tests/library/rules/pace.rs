@@ -15,6 +15,7 @@ use tokio::time::sleep;
 use super::fixture::{Events, grow};
 use crate::support::cities::{schema, upsert};
 use crate::support::newest_entry;
+use crate::support::releases::release_newest;
 
 const HOUR: u64 = 3600;
 
@@ -84,7 +85,7 @@ async fn pins_and_refreshes_are_not_paced() {
         world.operator.pin("", Version(version), "test").await.unwrap();
         assert_eq!(version_after(1, &consumer).await, version);
     }
-    world.operator.unpin("").await.unwrap();
+    release_newest(&mut world.operator).await;
     assert_eq!((version_after(5, &consumer).await, consumer.hold()), (2, None));
     assert_eq!(consumer.pin(Version(4)).await.unwrap().to, Version(4));
     assert_eq!(consumer.unpin().await.unwrap().to, Version(5));

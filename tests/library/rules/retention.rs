@@ -16,6 +16,7 @@ use super::fixture::{Fixture, grow};
 use super::store::Answer;
 use crate::support::cities::{add, cities, city_map, schema, upsert};
 use crate::support::published;
+use crate::support::releases::release_newest;
 
 const FOLDERS: [&str; 5] = ["manifests", "snapshots", "deltas", "reverse", "log"];
 
@@ -421,7 +422,7 @@ mod busy {
                 (version.into(), version as usize)
             );
         }
-        operator.unpin("").await.unwrap();
+        release_newest(&mut operator).await;
         let rolled_back = published(producer.rollback(Version(2)).await);
         assert_eq!(rolled_back.version, Version(u64::from(VERSIONS) + 1));
         assert_eq!(cities(&fixture.consumer().await.read()), city_map(&[(1, "Rome"), (2, "New")]));

@@ -1,6 +1,7 @@
 //! The searches in the log for `previous` and for versions that were taken back (semantics 21).
 
 use hollowcast::internal::loader::{Chain, VersionName};
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::CycleOptions;
 use hollowcast::rollout::Staging;
 use hollowcast::{ErrorKind, Producer, Version};
@@ -47,7 +48,7 @@ async fn a_take_back_is_found_behind_deleted_claims_and_a_removed_policy_semanti
     let mut producer = fixture.producer_with(&[(1, "Rome")]).await;
     abort(&fixture, &mut producer).await;
     let mut operator = fixture.operator();
-    operator.unpin_with("", Staging::Now).await.unwrap();
+    operator.unpin_at("", Version(2), Staging::Now).await.unwrap();
     assert_eq!(operator.set_policy(None).await.unwrap().entry.rollout, None);
     for _ in 0..60 {
         producer = fixture.producer().await;
@@ -69,7 +70,7 @@ async fn an_unpin_checks_a_version_that_is_published_meanwhile() {
     let mut producer = fixture.producer_with(&[(1, "Rome")]).await;
     abort(&fixture, &mut producer).await;
     fixture.operator().pin("", Version(1), "").await.unwrap();
-    producer.incremental(|writer| upsert(writer, &[(1, "Good")])).await.unwrap();
+    producer.incremental(|writer| upsert(writer, &[(1, "Rome")])).await.unwrap();
     let client = fixture.store.another_client();
     client.answer("manifests/", Answer::Block);
     let mut operator = hollowcast::Operator::new(&fixture.dataset_through(&client), "ops");
@@ -79,7 +80,50 @@ async fn an_unpin_checks_a_version_that_is_published_meanwhile() {
         client.unblock();
     });
     let error = unpinned.unwrap_err().to_string();
-    assert!(error.contains("version 4 has the same records as version 2"), "{error}");
+    assert!(error.contains("nobody has declared version 4 good"), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stream_is_released_by_any_version_since_the_pin_semantics_21() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_with(&[(1, "Rome")]).await;
+    grow(&mut producer, 2).await;
+    let mut operator = fixture.operator();
+    operator.pin("", Version(1), "").await.unwrap();
+    for ring in ["a", "b", "c"] {
+        grow(&mut producer, 5).await;
+        operator.pin(ring, Version(1), "").await.unwrap();
+    }
+    for (version, kind) in [(2, ErrorKind::Conflict), (19, ErrorKind::NotFound)] {
+        let refused = operator.unpin_at("", Version(version), Staging::ByPolicy).await.unwrap_err();
+        assert_eq!(refused.kind(), kind, "{refused}");
+    }
+    let released = operator.unpin_at("", Version(3), Staging::ByPolicy).await.unwrap();
+    assert_eq!(released.entry.target("").version(), Version(18));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_time_names_what_consumers_had_then_semantics_21() {
+    let fixture = Fixture::new();
+    let now = async || {
+        tokio::time::sleep(std::time::Duration::from_secs(5)).await;
+        let now = fixture.dataset().environment().clock.now().duration_since(std::time::UNIX_EPOCH);
+        tokio::time::sleep(std::time::Duration::from_secs(5)).await;
+        VersionName::At(now.unwrap().as_millis() as i64)
+    };
+    let mut producer = fixture.producer_with(&[(1, "Rome")]).await;
+    let mut operator = fixture.operator();
+    grow(&mut producer, 1).await;
+    let mut expected = vec![(now().await, 2)];
+    operator.pin("", Version(1), "").await.unwrap();
+    expected.push((now().await, 1));
+    grow(&mut producer, 2).await;
+    expected.push((now().await, 1));
+    operator.unpin_at("", Version(4), Staging::ByPolicy).await.unwrap();
+    expected.push((now().await, 4));
+    for (time, version) in expected {
+        assert_eq!(operator.resolve(time).await.unwrap(), Version(version));
+    }
 }
 
 #[tokio::test(start_paused = true)]

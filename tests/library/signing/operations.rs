@@ -15,6 +15,7 @@ use hollowcast::{Operator, Retention, RetentionPolicy, Version};
 use super::site::{OWNER, SECOND, STRANGER, Site, consumer, entry, fails, producer, publish, served};
 use crate::rules::fixture::grow;
 use crate::support::cities::{cities, upsert};
+use crate::support::releases::release_newest;
 
 #[tokio::test]
 async fn an_adoption_signs_the_newest_version_while_consumers_without_keys_follow() {
@@ -192,7 +193,7 @@ mod busy {
         site.operator().pin("", Version(2), "why").await.unwrap();
         running.refresh().await.unwrap();
         assert_eq!(served(&running), "two");
-        site.operator().unpin("").await.unwrap();
+        release_newest(&mut site.operator()).await;
         let old = site.tail().await.snapshots[0].version;
         let chain = Chain::open(&site.keyless()).await.unwrap();
         let reference = chain.find(Some(old)).await.unwrap();

@@ -7,6 +7,7 @@ pub(crate) mod flawed_snapshots;
 pub(crate) mod moves;
 pub(crate) mod packing;
 pub(crate) mod part_sums;
+pub(crate) mod releases;
 #[path = "../../../src/waiting.rs"]
 pub(crate) mod waiting;
 

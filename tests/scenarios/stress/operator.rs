@@ -9,6 +9,7 @@ use tokio::task::JoinSet;
 use hollowcast::environment::Environment;
 use hollowcast::internal::loader::Chain;
 use hollowcast::producer::TakeoverPolicy;
+use hollowcast::rollout::Staging;
 use hollowcast::tools::{VerifyOptions, verify};
 use hollowcast::{ErrorKind, Operator, Retention, RetentionPolicy, Version};
 
@@ -43,7 +44,7 @@ async fn keep_operating(site: Site, report: Arc<Report>) {
         match random.next_u64() % 4 {
             0 => report.attempt(Action::Pin, pin(&site, versions)).await,
             1 => report.attempt(Action::Rollback, Box::pin(roll_back(&site, versions))).await,
-            _ => report.attempt(Action::Release, operator(&site).unpin("")).await,
+            _ => report.attempt(Action::Release, release(&site)).await,
         }
     }
 }
@@ -79,6 +80,10 @@ async fn version_before(site: &Site, versions: u64) -> hollowcast::Result<Versio
 
 async fn pin(site: &Site, versions: u64) -> hollowcast::Result<()> {
     operator(site).pin("", version_before(site, versions).await?, "test").await.map(drop)
+}
+
+async fn release(site: &Site) -> hollowcast::Result<()> {
+    operator(site).unpin_at("", version_before(site, 0).await?, Staging::ByPolicy).await.map(drop)
 }
 
 async fn roll_back(site: &Site, versions: u64) -> hollowcast::Result<()> {

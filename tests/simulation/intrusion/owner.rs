@@ -14,12 +14,12 @@ use hollowcast::internal::store::faulty::{self, FaultyStore};
 use hollowcast::internal::store::{ObjectKind, ObjectName};
 use hollowcast::operator::LogEntry;
 use hollowcast::producer::{CycleOptions, Memory, TakeoverPolicy};
-use hollowcast::rollout::Staging;
 use hollowcast::signing::Signer;
 use hollowcast::{Dataset, Operator, Producer, Result, Retention, RetentionPolicy, Version};
 
 use super::{Content, RINGS, connect};
 use crate::model::choices::Choices;
+use crate::roles::release_newest;
 use crate::support::cities::{add, schema};
 use crate::world::DATASET;
 
@@ -97,7 +97,7 @@ impl Owner {
         let before = log_of(&self.store).await;
         Signer::new(&dataset, "owner").accept_loss(true).repair(from, above).await.unwrap();
         for ring in ["canary", ""] {
-            let _ = Operator::new(&dataset, "owner").unpin_with(ring, Staging::Now).await;
+            release_newest(&dataset, ring).await;
         }
         self.note(&before).await;
         self.publish_fully(choices).await

@@ -35,11 +35,11 @@ impl Judge {
         }
         self.trace.count(&entry.writer, format_args!("log: {:?}", entry.kind));
         self.trace.note(&entry.writer, describe(&stored));
-        if let Some(Link { stored: before, .. }) = self.chain[self.first..].last() {
+        if let Some(Link { stored: before, .. }) = &self.chain[self.first..].last().cloned() {
             assert!(stored.follows(before), "R1: entry {} does not follow the tail", entry.sequence);
             self.check_owner(&before.entry, entry);
             self.check_wait(&before.entry, entry);
-            self.check_take_backs(&before.entry, entry);
+            self.check_withdrawal(&before.entry, entry);
             check_floor(&before.entry, entry);
             check_pins(&before.entry, entry);
             check_rings(&before.entry, entry);

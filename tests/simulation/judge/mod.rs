@@ -41,8 +41,8 @@ pub(crate) struct Judge {
     intents: BTreeMap<String, Intent>,
     /// For the label of each call with a known outcome, whether it appended an entry.
     appended: BTreeMap<String, bool>,
-    /// The labels of unpins without `Staging::Now`.
-    careful_unpins: BTreeSet<String>,
+    /// The labels of unpins that name no version.
+    bare_unpins: BTreeSet<String>,
     /// The latest consumer of each host.
     readers: BTreeMap<String, Reader>,
     labels: u64,
@@ -64,7 +64,7 @@ impl SharedJudge {
             versions: Vec::new(),
             intents: BTreeMap::new(),
             appended: BTreeMap::new(),
-            careful_unpins: BTreeSet::new(),
+            bare_unpins: BTreeSet::new(),
             readers: BTreeMap::new(),
             labels: 0,
         })))

@@ -1,4 +1,4 @@
-//! A version that was taken back stays taken back. The judge replays the whole log, where the library searches it.
+//! A version that was taken back or withdrawn stays away. The judge replays the whole log, where the library searches it.
 
 use hollowcast::Version;
 use hollowcast::internal::log::{EntryKind, LogEntry, RolloutState};
@@ -6,9 +6,9 @@ use hollowcast::internal::log::{EntryKind, LogEntry, RolloutState};
 use super::Judge;
 
 impl Judge {
-    /// Expects that the unpin with this label releases nothing that was taken back.
-    pub(crate) fn expect_careful_unpin(&mut self, label: &str) {
-        self.careful_unpins.insert(label.to_owned());
+    /// Expects that the unpin with this label, which names no version, releases nothing that was withdrawn.
+    pub(crate) fn expect_bare_unpin(&mut self, label: &str) {
+        self.bare_unpins.insert(label.to_owned());
     }
 
     /// Checks the version that a name was resolved to, by a call that began at `position`.
@@ -20,35 +20,41 @@ impl Judge {
         assert!(was_allowed || !is_kept, "{process} was given version {version}, which was taken back");
     }
 
-    /// Checks an entry that is about to follow the tail `before`.
-    pub(super) fn check_take_backs(&self, before: &LogEntry, entry: &LogEntry) {
-        let newest = entry.latest_version();
-        let is_served = |entry: &LogEntry| entry.target("").version() == newest;
-        // A ring may join what a person has given to the others.
-        if !self.careful_unpins.contains(&entry.message)
-            || is_served(before)
-            || before.active_rollout().is_some()
-        {
+    /// Checks that only a person gives a later version to consumers that a person has sent back.
+    pub(super) fn check_withdrawal(&mut self, before: &LogEntry, entry: &LogEntry) {
+        if !self.is_withdrawn() {
             return;
         }
-        let moved = entry.targets.iter().filter(|target| target.version() == newest);
-        let mut served: Vec<_> = moved.map(|target| before.target(&target.ring).version()).collect();
-        served.retain(|version| *version != newest);
-        if served.is_empty() {
-            return;
-        }
-        let is_taken_back = self.take_backs_of(newest).last() == Some(&true);
-        assert!(!is_taken_back, "{} releases version {newest}, which was taken back", entry.message);
-
-        let Some(last) = before.rollout.as_ref().filter(|last| last.state == RolloutState::TakenBack) else {
-            return;
+        self.trace.count(&entry.writer, format_args!("log: {:?} during a withdrawal", entry.kind));
+        let is_named = match entry.kind {
+            EntryKind::Pin | EntryKind::Begin => true,
+            EntryKind::Unpin => !self.bare_unpins.contains(&entry.message),
+            EntryKind::Commit => self.manifest_of(entry.latest.unwrap()).restores.is_some(),
+            _ => false,
         };
-        let known = |version| self.current(version).unwrap();
-        let (new, bad) = (known(newest), known(last.version.version));
-        served.extend([last.before.version, before.target("").version()]);
-        let is_repeated = (new.form == bad.form && new.content == bad.content && bad.number >= entry.floor.0)
-            && served.iter().filter(|it| !it.is_none()).all(|it| known(*it).fingerprint != new.fingerprint);
-        assert!(!is_repeated, "{} releases the records of version {} again", entry.message, bad.number);
+        let content = |version| self.current(version).map(|known| known.fingerprint);
+        for target in entry.targets.iter().filter(|_| !is_named) {
+            let (old, new) = (before.target(&target.ring), target.version());
+            // A ring may have been released on its own, or may join what a person has given to the others.
+            let stays_away = old.hold.is_none()
+                || new <= old.version().max(before.target("").version())
+                || content(new) == content(old.version());
+            assert!(stays_away, "entry {} releases version {new} after a withdrawal", entry.sequence);
+        }
+    }
+
+    /// Tells whether a person's pin or abort keeps everyone from a version that was the newest then.
+    fn is_withdrawn(&self) -> bool {
+        let mut earlier = None;
+        self.entries_from(self.first).fold(false, |was_withdrawn, entry| {
+            let everyone = entry.target("");
+            let is_changed = earlier.replace(everyone) != Some(everyone);
+            match entry.kind {
+                EntryKind::Pin if is_changed => everyone.manifest != entry.latest,
+                EntryKind::Back if !entry.writer.starts_with("controller") => true,
+                _ => was_withdrawn && !is_changed,
+            }
+        })
     }
 
     /// Tells for each entry of the current log whether `version` counts as taken back after it.

@@ -1,7 +1,7 @@
 //! Each version has the content that its producer stated, and stays loadable while it is kept.
 
 use hollowcast::internal::format::{Manifest, Tags};
-use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::log::{LogEntry, ManifestReference};
 use hollowcast::internal::store::ObjectName;
 use hollowcast::internal::unfilled::UNFILLED;
 use hollowcast::producer::CycleOptions;
@@ -16,6 +16,8 @@ pub(crate) struct Intent {
     pub(crate) form: SchemaForm,
     pub(crate) content: Content,
     pub(crate) options: CycleOptions,
+    /// Whether it is a full cycle, and no change or rollback.
+    pub(crate) is_complete: bool,
 }
 
 /// A tag that tells the programs how to treat a version.
@@ -82,18 +84,26 @@ impl Judge {
         self.editions.check(state, &self.published(host, state).known, host);
     }
 
+    pub(super) fn manifest_of(&self, reference: ManifestReference) -> Manifest {
+        self.expect_object(reference.name());
+        Manifest::decode(&self.objects[&reference.name()], &reference).unwrap()
+    }
+
     /// Checks the commit that follows the tail, and records its version.
     pub(super) fn committed(&mut self, entry: &LogEntry) {
         let (reference, before) = (entry.latest.unwrap(), self.tail().unwrap());
         let version = reference.version;
-        self.expect_object(reference.name());
-        let manifest = Manifest::decode(&self.objects[&reference.name()], &reference).unwrap();
+        let manifest = self.manifest_of(reference);
         assert!(manifest.parent == before.latest, "R3: version {version} does not build on the newest one");
-        let Intent { form, content, options } = &self.intents[&manifest.message];
+        let Intent { form, content, options, is_complete } = &self.intents[&manifest.message];
         assert!(!Quality::Invalid.is_in(&options.tags), "version {version} was refused, but is in the log");
+        let follows_rollback = before.latest.is_some_and(|parent| {
+            let stored = self.objects.contains_key(&parent.name());
+            stored && self.manifest_of(parent).restores.is_some()
+        });
         let moves = entry.targets.iter().any(|target| target.manifest == entry.latest);
         assert!(
-            options.hold_back.is_none() || !moves,
+            !moves || (options.hold_back.is_none() && !(*is_complete && follows_rollback)),
             "R8: version {version} is held back, but moves a ring"
         );
         let fingerprint_of =

@@ -25,6 +25,7 @@ use object_store::{ObjectStore, ObjectStoreExt};
 use super::judge::{last, stored};
 use crate::intrusion::{RINGS, connect, log_of};
 use crate::model::choices::Choices;
+use crate::roles::release_newest;
 use crate::support::cities::{add, schema};
 
 pub(super) struct Owner {
@@ -79,7 +80,7 @@ impl Owner {
         let recent = Version(self.tail().latest_version().0.saturating_sub(choices.below(3) as u64));
         match choices.below(16) {
             0 => _ = operator.pin(ring, recent, "a pin").await,
-            1..4 => _ = operator.unpin_with(ring, Staging::Now).await,
+            1..4 => release_newest(&dataset, ring).await,
             4 => _ = operator.take_back("bad").await,
             5..8 => {
                 let policy =
@@ -117,7 +118,7 @@ impl Owner {
     pub(super) async fn release_to_all(&mut self, choices: &mut Choices) -> String {
         for ring in ["", "canary"] {
             let dataset = self.connect(&self.store, choices);
-            let _ = Operator::new(&dataset, "owner").unpin_with(ring, Staging::Now).await;
+            release_newest(&dataset, ring).await;
             self.note();
         }
         self.publish(CycleOptions { staging: Staging::Now, ..CycleOptions::default() }, choices).await

@@ -9,7 +9,7 @@ mod upkeep;
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 
-pub(crate) use operator::release_everyone;
+pub(crate) use operator::{release_everyone, release_newest};
 
 use crate::process::Process;
 

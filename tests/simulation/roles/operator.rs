@@ -2,12 +2,12 @@
 
 use std::time::UNIX_EPOCH;
 
-use hollowcast::internal::loader::VersionName;
-use hollowcast::internal::log::{LogError, RolloutError};
+use hollowcast::internal::loader::{Chain, VersionName};
+use hollowcast::internal::log::{LogEntry, LogError, RolloutError};
 use hollowcast::internal::prelude::*;
 use hollowcast::operator::OperatorOutcome;
 use hollowcast::rollout::{Plan, Staging};
-use hollowcast::{Error, Operator, Result, Version};
+use hollowcast::{Dataset, Error, Operator, Result, Version};
 
 use super::controller::RANDOM_CHECK;
 use crate::process::Process;
@@ -18,6 +18,8 @@ enum Command {
     Pin,
     Unpin,
     UnpinNow,
+    /// An unpin that names a version.
+    Release,
     SetPolicy,
     Start,
     Promote,
@@ -33,8 +35,8 @@ pub(super) async fn play(process: &Process) {
         for &command in any_commands(world) {
             let label = process.judge().label("command");
             operator = operator.message(&label).unwrap();
-            if command == Command::Unpin {
-                process.judge().expect_careful_unpin(&label);
+            if matches!(command, Command::Unpin | Command::UnpinNow) {
+                process.judge().expect_bare_unpin(&label);
             }
             let outcome = run(process, &mut operator, command, ring).await;
             if outcome.as_ref().is_err_and(is_about_a_take_back) {
@@ -49,10 +51,11 @@ pub(super) async fn play(process: &Process) {
 
 /// Chooses one command, or those of an incident, which single commands seldom add up to.
 fn any_commands(world: &World) -> &'static [Command] {
-    use Command::{Halt, Pin, Promote, SetPolicy, Start, TakeBack, Unpin, UnpinNow};
+    use Command::{Halt, Pin, Promote, Release, SetPolicy, Start, TakeBack, Unpin, UnpinNow};
     match world.below(if world.settings.has_rollouts { 17 } else { 7 }) {
         0..2 => &[Pin],
-        2..6 => &[Unpin],
+        2..4 => &[Release],
+        4..6 => &[Unpin, Release],
         6 => &[UnpinNow],
         7..9 => &[SetPolicy],
         9 => &[Start],
@@ -60,6 +63,7 @@ fn any_commands(world: &World) -> &'static [Command] {
         12 => &[Halt],
         13 => &[TakeBack],
         14 => &[TakeBack, Pin, SetPolicy, Unpin],
+        15 => &[TakeBack, Unpin],
         _ => &[TakeBack, Pin, Unpin],
     }
 }
@@ -75,6 +79,10 @@ async fn run(
         Command::Pin => operator.pin(ring, any_named_version(process).await?, "a pin").await,
         Command::Unpin => operator.unpin(ring).await,
         Command::UnpinNow => operator.unpin_with(ring, Staging::Now).await,
+        Command::Release => {
+            let staging = if world.chance(20) { Staging::Now } else { Staging::ByPolicy };
+            operator.unpin_at(ring, newest(process), staging).await
+        }
         Command::SetPolicy => operator.set_policy(world.chance(70).then(|| any_plan(world))).await,
         Command::Start => operator.start_rollout(world.chance(50).then(|| any_plan(world))).await,
         Command::Promote => operator.promote("by hand").await,
@@ -100,7 +108,10 @@ pub(super) async fn any_named_version(process: &Process) -> Result<Version> {
 }
 
 fn is_about_a_take_back(error: &Error) -> bool {
-    matches!(error.downcast_ref(), Some(LogError::Rollout(RolloutError::TakenBack(_))))
+    matches!(
+        error.downcast_ref(),
+        Some(LogError::Rollout(RolloutError::TakenBack(_) | RolloutError::Unconfirmed { .. }))
+    )
 }
 
 pub(super) fn any_plan(world: &World) -> Plan {
@@ -109,12 +120,31 @@ pub(super) fn any_plan(world: &World) -> Plan {
     stages.parse::<Plan>().unwrap().with_checks(checks).unwrap()
 }
 
+fn newest(process: &Process) -> Version {
+    process.judge().tail().map_or(Version::NONE, LogEntry::latest_version)
+}
+
 /// Ends all holds, so that every consumer has to move to the newest version.
 pub(crate) async fn release_everyone(process: &Process) {
     let mut operator = Operator::new(&process.dataset, &process.name);
-    for target in operator.unpin_with("", Staging::Now).await.unwrap().entry.targets {
-        if let Err(error) = operator.unpin_with(&target.ring, Staging::Now).await {
+    let released = loop {
+        match operator.unpin_at("", newest(process), Staging::Now).await {
+            // A further version waits for its review.
+            Err(error) if is_about_a_take_back(&error) => {}
+            released => break released.unwrap(),
+        }
+    };
+    for target in released.entry.targets {
+        if let Err(error) = operator.unpin_at(&target.ring, newest(process), Staging::Now).await {
             process.judge().failed(&process.name, &error);
         }
+    }
+}
+
+/// Declares the newest version good, and gives it to a ring at once. The ring may have no hold.
+pub(crate) async fn release_newest(dataset: &Dataset, ring: &str) {
+    if let Ok(chain) = Chain::open(dataset).await {
+        let newest = chain.entry().latest_version();
+        let _ = Operator::new(dataset, "owner").unpin_at(ring, newest, Staging::Now).await;
     }
 }

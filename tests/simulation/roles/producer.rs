@@ -106,7 +106,7 @@ impl Publisher<'_> {
         let version = any_named_version(self.process).await?;
         let old = self.process.judge().current(version).map(|old| (old.form, old.content.clone()));
         let (form, content) = old.ok_or_else(|| Error::new(ErrorKind::Invalid, "there is no version yet"))?;
-        self.process.judge().intend(Intent { form, content, options: options.clone() });
+        self.process.judge().intend(Intent { form, content, options: options.clone(), is_complete: false });
         producer.rollback_with(version, options.clone()).await
     }
 
@@ -114,7 +114,7 @@ impl Publisher<'_> {
         let before = self.content_of(writer.parent());
         let before =
             before.unwrap_or_else(|| self.process.judge().editions.edition(self.form).without_records());
-        for (number, records) in self.intend(before, options).0.iter().enumerate() {
+        for (number, records) in self.intend(before, options, true).0.iter().enumerate() {
             let index = writer.type_index(&self.type_name(number))?;
             records.values().try_for_each(|record| writer.add_words(index, &self.encode(number, record)))?;
         }
@@ -124,7 +124,7 @@ impl Publisher<'_> {
     fn change(&self, writer: &ChangeWriter, options: &CycleOptions) -> Result<()> {
         let before = self.content_of(writer.parent());
         let before = before.ok_or_else(|| Error::new(ErrorKind::Invalid, "a full cycle must come first"))?;
-        let after = self.intend(before.clone(), options);
+        let after = self.intend(before.clone(), options, false);
         for (number, (before, after)) in before.0.iter().zip(&after.0).enumerate() {
             let index = writer.type_index(&self.type_name(number))?;
             for key in before.keys().filter(|key| !after.contains_key(*key)) {
@@ -147,7 +147,7 @@ impl Publisher<'_> {
     }
 
     /// Changes some records of `content`, or none, and tells the judge that the result is about to be published.
-    fn intend(&self, mut content: Content, options: &CycleOptions) -> Content {
+    fn intend(&self, mut content: Content, options: &CycleOptions, is_complete: bool) -> Content {
         let (mut judge, mut choices) = (self.process.judge(), self.process.world.choices());
         let types = &judge.editions.edition(self.form).shape.types;
         for _ in 0..*choices.pick(&[0, 1, 2, 3, 8]) {
@@ -160,7 +160,12 @@ impl Publisher<'_> {
                 false => records.insert(shape.key.identity(&record), record),
             };
         }
-        judge.intend(Intent { form: self.form, content: content.clone(), options: options.clone() });
+        judge.intend(Intent {
+            form: self.form,
+            content: content.clone(),
+            options: options.clone(),
+            is_complete,
+        });
         content
     }
 

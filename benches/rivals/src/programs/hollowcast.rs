@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use hollowcast::consumer::{ConsumerBuilder, Packing};
 use hollowcast::internal::prelude::*;
+use hollowcast::rollout::Staging;
 use hollowcast::state::{IndexDefinition, TypedIndex, TypedTable};
 use hollowcast::{Consumer, Dataset, Operator, Record, State};
 use hollowcast_measure::dataset::{Setup, consumer_builder, published};
@@ -100,9 +101,9 @@ impl Program for Hollowcast {
         let refresh = || self.runtime.block_on(consumer.refresh()).map(drop);
         column.time(Figure::Refresh, refresh)?;
         let mut operator = Operator::new(&setup.dataset, "rivals");
-        self.runtime.block_on(operator.pin("", before, ""))?;
+        let newest = self.runtime.block_on(operator.pin("", before, ""))?.entry.latest_version();
         column.time(Figure::Back, refresh)?;
-        self.runtime.block_on(operator.unpin(""))?;
+        self.runtime.block_on(operator.unpin_at("", newest, Staging::ByPolicy))?;
         Ok(refresh()?)
     }
 

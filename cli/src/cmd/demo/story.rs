@@ -83,7 +83,7 @@ async fn return_to_old_versions(tour: &Tour, consumer: &mut ConsumerProcess) -> 
     let dataset = dataset_of(tour);
     run(tour, &["pin", &dataset, "2"]).await?;
     consumer.reaches(2).await?;
-    run(tour, &["unpin", &dataset]).await?;
+    run(tour, &["unpin", &dataset, &DAMAGED.to_string()]).await?;
     consumer.reaches(DAMAGED).await?;
     run(tour, &["rollback", &dataset, "3"]).await?;
     consumer.reaches(ROLLED_BACK).await

@@ -10,7 +10,7 @@ use hollowcast::internal::prelude::*;
 use hollowcast::internal::retention::Backlog;
 use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, DryRun, Producer, ProducerBuilder};
 use hollowcast::{Dataset, Schema};
-use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt, Rules};
+use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Receipt, Rules};
 use hollowcast_runtime::status::backlog_text;
 use tokio::time::timeout;
 
@@ -83,7 +83,7 @@ pub(in crate::cmd) struct VersionArgs {
 /// What has become of a draft.
 pub(super) enum Finished {
     DryRun(DryRun),
-    Run { dataset: Box<Dataset>, receipt: Box<Receipt>, content: Content },
+    Run { dataset: Box<Dataset>, receipt: Box<Receipt> },
 }
 
 /// Parses `NAME=VALUE`.
@@ -151,9 +151,9 @@ impl VersionArgs {
         if self.dry_run {
             return Ok(Finished::DryRun(draft.dry_run(options).await?));
         }
-        let (content, dataset) = (draft.records.content(), Box::new(draft.standby.dataset().clone()));
+        let dataset = Box::new(draft.standby.dataset().clone());
         match Box::pin(draft.publish(options)).await {
-            Ok(receipt) => Ok(Finished::Run { dataset, receipt: Box::new(receipt), content }),
+            Ok(receipt) => Ok(Finished::Run { dataset, receipt: Box::new(receipt) }),
             Err(error) => {
                 if common.json {
                     report_refusal(&error)?;
@@ -167,13 +167,11 @@ impl VersionArgs {
     pub(super) async fn report(&self, finished: &Finished, elapsed: Duration, common: &Common) -> Result<u8> {
         match finished {
             Finished::DryRun(dry_run) => report_dry_run(dry_run, common.json),
-            Finished::Run { dataset, receipt, content } => {
+            Finished::Run { dataset, receipt } => {
                 report(&receipt.outcome, &receipt.after, elapsed, common.json)?;
-                notes::of_publication(receipt, *content, &self.staging.staging()?)
-                    .into_iter()
-                    .for_each(message);
+                notes::of_publication(receipt, &self.staging.staging()?).into_iter().for_each(message);
                 Box::pin(note_backlog(dataset, &receipt.after)).await;
-                Ok(exit::DONE)
+                Ok(if receipt.after.withholds_newest() { exit::WITHHELD } else { exit::DONE })
             }
         }
     }

@@ -49,6 +49,8 @@ enum Action {
     ///
     /// The next version begins a new rollout, and may contain the same bad data. Use `pin` to hold consumers until you
     /// have corrected the source.
+    ///
+    /// All later versions then wait, until `unpin URL VERSION` or `rollout start` releases one.
     #[command(after_help = "Examples:
   hollowcast rollout back ./data/airports --message 'wrong runways'")]
     Back(steer::Reasoned),

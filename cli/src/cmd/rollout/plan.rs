@@ -13,7 +13,7 @@ pub(super) struct PlanArgs {
     #[arg(long, value_name = "RING:WAIT,...")]
     plan: Option<Plan>,
     /// Rollout gates for each ring: `reports` (the reports of consumers), any gate in the controller's configuration,
-    /// or `none` [default: reports]
+    /// or `none` [default: those of the policy, or else reports]
     #[arg(long, value_name = "NAME,...", value_delimiter = ',', requires = "plan")]
     checks: Vec<String>,
 }
@@ -37,7 +37,7 @@ impl PlanArgs {
 pub(in crate::cmd) struct StagingArgs {
     #[command(flatten)]
     plan: PlanArgs,
-    /// Release to all rings at once, ignoring the policy; ends a rollout. Consumers still observe their minimum refresh interval
+    /// Release to all rings at once, ignoring the policy; ends a rollout. With `publish`, it ends no pin, abort or review. Consumers still observe their minimum refresh interval
     /// (--pace)
     #[arg(long, conflicts_with_all = ["plan", "checks"])]
     now: bool,

@@ -11,7 +11,7 @@ use super::plan::PlanArgs;
 use super::status::entry_json;
 use crate::arguments::{Common, DatasetUrl};
 use crate::describe::advise;
-use crate::describe::rollouts::{pin_advice, plan_text, situation};
+use crate::describe::rollouts::{plan_text, release_advice, situation};
 use crate::output::{message, print, print_json};
 use crate::session::operator;
 use crate::wording::dataset_arguments;
@@ -103,7 +103,7 @@ impl Reasoned {
         bus::warn_if_missing(common, &dataset);
         let status = report(before.entry(), &outcome, common, situation);
         let url = dataset_arguments(self.dataset.to_string(), common);
-        pin_advice(&outcome.entry, &url).into_iter().for_each(message);
+        release_advice(&outcome.entry, &url).into_iter().for_each(message);
         status
     }
 }

@@ -84,7 +84,7 @@ mod busy {
         }
         assert_eq!(port.get("/prices/Item?format=csv&version=3", "reader").status, 403);
         assert!(port.get("/prices/Item?format=csv&version=3", "historian").body.contains("a,Secret"));
-        run(&["unpin", "data/prices"]).succeeds();
+        run(&["unpin", "data/prices", "latest"]).succeeds();
         run(&["pin", "data/prices", "1", "--ring=canary"]).succeeds();
         shows("/prices/Item/a?history=all", "historian", "Ring canary serves another value");
         assert!(!port.get("/prices/Item/a", "reader").body.contains("canary"));

@@ -152,7 +152,7 @@ mod busy {
             ("set", &["EDDF", "name=Fraport"]),
             ("delete", &["LFPG"]),
             ("pin", &["3"]),
-            ("unpin", &[]),
+            ("unpin", &["latest"]),
             ("rollback", &["3"]),
             ("retain", &["--keep=1", "--max-age=0s"]),
             ("rollout policy", &["--plan=canary:1h,100%"]),

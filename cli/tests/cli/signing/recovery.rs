@@ -108,7 +108,7 @@ mod busy {
             site.publish("Third", &["--snapshot-every", "1"]);
             site.run(&OWNER, "pin", &["2"]).succeeds();
             let pinned = site.last_entry();
-            site.run(&OWNER, "unpin", &[]).succeeds();
+            site.run(&OWNER, "unpin", &["latest"]).succeeds();
             site.retain();
             let before = site.tail();
             let refused = site.run(&OWNER, "sign", &["--from", &pinned, "--above", "30", "--yes"]);

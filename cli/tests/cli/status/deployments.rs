@@ -33,7 +33,7 @@ fn replaced_consumers_are_a_note_once_each_has_a_successor() {
     let sandbox = two_versions();
     // A pin that ended before their start has not withdrawn their version.
     sandbox.run("pin", &["1"]).succeeds();
-    sandbox.run("unpin", &[]).succeeds();
+    sandbox.run("unpin", &["latest"]).succeeds();
     leave_report(&sandbox, "old-a", 3, None);
     leave_report(&sandbox, "old-b", 3, None);
     rename(&sandbox, "Third", &[]).succeeds();
@@ -62,7 +62,7 @@ fn silence_on_a_withdrawn_version_stays_a_finding_after_the_correction() {
         leave_report(&sandbox, "old-a", 3, None);
         sandbox.run(verb, rest).succeeds();
         rename(&sandbox, "Good", &[]).succeeds();
-        sandbox.run("unpin", &["--now"]).succeeds();
+        sandbox.run("unpin", &["latest", "--now"]).succeeds();
         leave_report(&sandbox, "new-a", 0, None);
         finds(&sandbox, &[], &["consumer_silent"], 9);
     }

@@ -109,7 +109,7 @@ const FAULTS: [Fault; 29] = [
         leave_report(&world.sandbox, "old-a", 3, None);
         world.run("pin", &["1"]);
         world.change();
-        world.run("unpin", &[]);
+        world.run("unpin", &["latest"]);
         leave_report(&world.sandbox, "new-a", 0, None);
     }),
     fault("pin", &[Part::Rings], &["pinned"], |world| world.run("pin", &["1"])),

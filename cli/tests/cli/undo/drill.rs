@@ -98,7 +98,7 @@ impl<'w, W: Writer> Drill<'w, W> {
         Self { writer, dataset, source: good_prices(), good_version, consumers }
     }
 
-    /// Runs a command line, in which single quotes join words, and 1 stands for the good version.
+    /// Runs a command line, in which single quotes join words. 1 stands for the good version, and 3 for its correction.
     fn command(&self, line: &str) {
         let (url, good) = (self.writer.url(), self.good_version.to_string());
         let parts = line.split('\'').enumerate();
@@ -107,6 +107,7 @@ impl<'w, W: Writer> Drill<'w, W> {
         let words = words.map(|word| match word {
             "URL" | "./data/prices" => url.as_str(),
             "1" => good.as_str(),
+            "3" => "latest",
             _ => word,
         });
         self.writer.run(&words.collect::<Vec<_>>());

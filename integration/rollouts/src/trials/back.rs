@@ -71,7 +71,7 @@ async fn measure(mut world: World, bus: &(impl Bus + Clone + 'static), rounds: u
         world.catalogue.change_prices();
         let producer = Producer::builder(&world.dataset, Schema::default()).bus(bus);
         let version = world.catalogue.publish(producer, Staging::Plan("100%:1h".parse()?)).await?;
-        // After three versions were taken back, a commit begins no rollout.
+        // After a person has taken a version back, a commit begins no rollout.
         if !world.rollout().is_active() {
             operator.start_rollout(None).await?;
         }

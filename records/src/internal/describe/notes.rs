@@ -3,17 +3,18 @@
 use std::fmt::Display;
 
 use hollowcast::Dataset;
-use hollowcast::advice::{Message, Term, escaped};
+use hollowcast::advice::{Advice, Message, Term, escaped};
 use hollowcast::internal::fleet::{Demand, NamedFields, some_names};
 use hollowcast::internal::format::ManifestReference;
 use hollowcast::internal::loader::Chain;
 use hollowcast::internal::log::LogEntry;
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::Staging;
 
 use super::fields::VersionFields;
 use super::holds::{DEFAULT_RING, held_elsewhere, held_text};
 use super::rollouts::{holding_rollout, next_plan, outlook, plan_text, situation};
-use crate::publication::{Content, Receipt};
+use crate::publication::Receipt;
 
 /// Describes the rollout, and the rings that people hold at another version than the newest.
 #[must_use]
@@ -145,12 +146,11 @@ pub fn of_rollout(before: &LogEntry, after: &LogEntry) -> Vec<String> {
 
 /// Returns the notes that follow the result of a publication. Those [of holds](of_holds) precede it.
 #[must_use]
-pub fn of_publication(receipt: &Receipt, content: Content, staging: &Staging) -> Vec<Message> {
+pub fn of_publication(receipt: &Receipt, staging: &Staging) -> Vec<Message> {
     let Receipt { before, after, .. } = receipt;
-    let inherited = inherited(before, after).filter(|_| content != Content::Complete);
     let pace = of_pace(after).filter(|_| *staging == Staging::Now);
-    let notes = of_rollout(before, after).into_iter().chain(inherited).chain(pace).map(Message::new);
-    notes.chain(unused(staging, before, after)).collect()
+    let notes = of_rollout(before, after).into_iter().chain(pace).map(Message::new);
+    notes.chain(unused(staging, before, after)).chain(withheld(after)).collect()
 }
 
 /// Warns that an urgent release does not reach paced consumers at once. The log does not record the urgency.
@@ -165,15 +165,15 @@ pub fn of_pace(entry: &LogEntry) -> Option<String> {
     })
 }
 
-/// Warns if a change of some records was built on a version that was taken back.
-fn inherited(before: &LogEntry, after: &LogEntry) -> Option<String> {
-    let failed =
-        holding_rollout(before).filter(|rollout| !rollout.is_active() && before.latest != after.latest)?;
-    let (new, bad, good) = (after.latest_version(), failed.version.version, failed.before.version);
-    Some(format!(
-        "warning: version {new} builds on version {bad}, which was aborted; check it with `hollowcast diff URL {good} {new}`, \
-         or return with `hollowcast rollback URL {good}`"
-    ))
+/// Warns that an abort or a rollback keeps the newest version from consumers.
+fn withheld(entry: &LogEntry) -> Option<Message> {
+    let (served, newest) = (entry.target(DEFAULT_RING).version(), entry.latest_version());
+    entry.withholds_newest().then(|| {
+        Message::new(format!(
+            "warning: version {newest} is published, but consumers do not get it; check it with \
+             `hollowcast diff URL {served} {newest}`, and if it is good, "
+        )) + Advice::Unpin { ring: DEFAULT_RING.to_owned(), version: newest }
+    })
 }
 
 /// Tells why the staging had no effect on a cycle, if so.
@@ -181,13 +181,16 @@ fn unused(staging: &Staging, before: &LogEntry, after: &LogEntry) -> Option<Mess
     let is_held = after.target(DEFAULT_RING).hold.is_some();
     let reason = match (staging, after.active_rollout()) {
         (Staging::Now, _) if is_held => {
-            return Some("--now has no effect: release the consumers with `hollowcast unpin --now`".into());
+            return Some(
+                "--now ends no hold: release the consumers with `hollowcast unpin URL VERSION --now`".into(),
+            );
         }
         (Staging::Now | Staging::ByPolicy, _) => return None,
         _ if before.latest == after.latest => " without a new version",
         _ if before.latest.is_none() => ": the first version goes to all consumers at once",
         (Staging::Plan(plan), Some(rollout))
-            if Some(rollout.version) == after.latest || next_plan(after, rollout) == plan =>
+            if Some(rollout.version) == after.latest
+                || next_plan(after, rollout).stages() == plan.stages() =>
         {
             return None;
         }

@@ -67,12 +67,12 @@ pub fn outlook(entry: &LogEntry) -> Vec<String> {
 fn after_taking_back(entry: &LogEntry, rollout: &Rollout) -> Vec<String> {
     let (newest, before) = (entry.latest_version(), rollout.before.version);
     let next = match rollout.taken_back {
+        _ if rollout.holds_back => "later versions wait until a person releases one".to_owned(),
         count @ Rollout::TRIES.. => {
             format!(
-                "{count} versions in a row were aborted, so only `hollowcast rollout start` releases version {newest} or a later one"
+                "{count} versions in a row were aborted, so later versions wait until a person releases one"
             )
         }
-        _ if rollout.holds_back => format!("version {newest} is held back until `hollowcast rollout start`"),
         _ => format!(
             "the next version begins a new rollout; `hollowcast rollout start` tries version {newest}"
         ),
@@ -80,12 +80,12 @@ fn after_taking_back(entry: &LogEntry, rollout: &Rollout) -> Vec<String> {
     vec![next, format!("incremental changes build on version {newest}, not on version {before}")]
 }
 
-/// Advises a pin after a take-back, which holds consumers only until the next rollout. Commands name the dataset `url`.
-pub fn pin_advice(entry: &LogEntry, url: &str) -> Option<String> {
+/// Names the commands that end the hold after an abort. They name the dataset `url`.
+pub fn release_advice(entry: &LogEntry, url: &str) -> Option<String> {
     let before = holding_rollout(entry).filter(|rollout| !rollout.is_active())?.before.version;
     Some(format!(
-        "the next version may carry the same data; to hold consumers until the source is corrected, run \
-         `hollowcast pin {url} {before}`"
+        "correct the source, check the new version with `hollowcast diff {url} {before} latest`, and release it with \
+         `hollowcast unpin {url} VERSION`"
     ))
 }
 

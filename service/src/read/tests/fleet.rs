@@ -20,7 +20,7 @@ mod busy {
         let bus: Arc<dyn Bus> = Arc::new(InProcessBus::new());
         let mut operator = Operator::new(&dataset, "ada").bus(&bus);
         operator.pin("", Version(3), "").await.unwrap();
-        operator.unpin_with("", Staging::Plan("canary:1h,100%".parse().unwrap())).await.unwrap();
+        operator.unpin_at("", Version(4), Staging::Plan("canary:1h,100%".parse().unwrap())).await.unwrap();
         let builder = Consumer::builder(&dataset).memory(Memory::Heap).name("web").ring("canary");
         let canary = builder.start().await.unwrap();
         canary.report_problem("slow");

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::consumer::Memory;
 use hollowcast::producer::{CycleOptions, MinimumCount};
+use hollowcast::rollout::Staging;
 use hollowcast::{Operator, Producer, Schema, Version};
 
 use super::answers::{Change, Event, EventKind};
@@ -72,7 +73,7 @@ mod busy {
         assert_eq!((hold.version, hold.by.as_str(), hold.why.as_str()), (2, "ada", "wrong elevations"));
         assert_eq!((status.target, status.current.unwrap().version), (2, 2));
         let mut refreshes = followed.refreshes();
-        operator.unpin("").await.unwrap();
+        operator.unpin_at("", Version(4), Staging::ByPolicy).await.unwrap();
         let mut next = async || tokio::time::timeout(PATIENCE, refreshes.recv()).await.unwrap().unwrap();
         let mut refreshed = next().await;
         if refreshed.from == 0 {

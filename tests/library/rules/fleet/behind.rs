@@ -7,6 +7,7 @@ use hollowcast::internal::store::ObjectKind;
 use hollowcast::{Retention, RetentionPolicy, Version};
 
 use super::*;
+use crate::support::releases::release_newest;
 
 impl World {
     /// Lists the hosts of the consumers that are behind. No other consumer may be stuck.
@@ -76,7 +77,7 @@ mod busy {
         let (healthy, _deaf) = (start(world.consumer()).await, start(world.consumer().host("deaf")).await);
         world.keep_busy(700, &healthy).await;
         world.operator().pin("", Version(1), "bad").await.unwrap();
-        world.operator().unpin("").await.unwrap();
+        release_newest(&mut world.operator()).await;
         world.keep_busy(280, &healthy).await;
         assert_eq!(world.behind().await, [""; 0]);
         world.keep_busy(400, &healthy).await;

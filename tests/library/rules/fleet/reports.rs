@@ -8,6 +8,7 @@ use hollowcast::tools::{VerifyOptions, verify};
 use hollowcast::{Retention, RetentionPolicy, Version};
 
 use super::*;
+use crate::support::releases::release_newest;
 
 #[tokio::test(start_paused = true)]
 async fn reports_are_rare_unless_a_version_is_on_trial_semantics_34() {
@@ -46,12 +47,12 @@ async fn pins_and_unpins_are_reported_at_once_semantics_34() {
     }
     world.operator().pin("", Version(1), "bad").await.unwrap();
     assert_eq!(follow().await, 1);
-    world.operator().unpin("").await.unwrap();
+    release_newest(&mut world.operator()).await;
     world.publish().await;
     assert_eq!(follow().await, 4, "a later version hides the unpin");
     world.operator().pin("", Version(1), "bad").await.unwrap();
     world.publish().await;
-    world.operator().unpin("").await.unwrap();
+    release_newest(&mut world.operator()).await;
     assert_eq!(follow().await, 5, "the consumer has not seen the pin");
     world.store.forget_requests();
     for _ in 0..3 {

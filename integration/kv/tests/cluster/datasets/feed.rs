@@ -141,7 +141,7 @@ async fn a_fed_dataset_is_pinned_instead_of_changed_and_waiting_fails_then_seman
     assert_eq!(error.kind(), ErrorKind::Conflict);
     assert_has(error, "wrong prices");
     consumer.wait_for(early).await?;
-    folder.run("unpin", &[]).await?;
+    folder.run("unpin", &["latest"]).await?;
     assert!(consumer.wait_for_position(&late.to_string()).await?.version().0 > 2);
     consumer.wait_for(late).await?;
     consumer.pin(hollowcast::Version(2)).await?;
@@ -168,6 +168,7 @@ async fn a_write_is_awaited_through_its_rollout() -> Result<()> {
 
     let good = client.set("default", "checkout", "off").await?;
     folder.equals_scan(&cluster).await?;
+    folder.run("rollout start", &[]).await?;
     let (state, controller) =
         tokio::join!(consumer.wait_for(good), folder.run("rollout run", &["--until-done"]));
     assert_has(controller?, "is released to 100%");

@@ -52,7 +52,7 @@ async fn a_lost_cluster_is_restored_with_other_shards_and_its_consumers_follow_o
 
     folder.run("pin", &["1"]).await?;
     assert_has(cluster.refusal(&restore[..2]).await?, "held at version 1, and the newest is 2");
-    folder.run("unpin", &[]).await?;
+    folder.run("unpin", &["latest"]).await?;
 
     found_again(&mut cluster).await?;
     let client = &cluster.client;

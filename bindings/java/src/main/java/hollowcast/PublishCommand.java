@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 /** Runs {@code hollowcast publish} for a cycle, and turns its output into results, warnings and exceptions. */
 final class PublishCommand {
     private static final String WARNING = "warning: ";
+    /** The version is published, but an abort or a rollback holds it. A warning says so. */
+    private static final int WITHHELD = 13;
 
     private final ProducerBuilder options;
     private final Workspace workspace;
@@ -38,7 +40,7 @@ final class PublishCommand {
         String own = used.mapping().declarations();
         Outcome outcome = workspace.publish(options.program,
                 isLike ? options.like.withUnwritten(Expectation.of(own)) : own, arguments);
-        if (outcome.status() != 0) {
+        if (outcome.status() != 0 && outcome.status() != WITHHELD) {
             throw failure(outcome, advice(outcome.errors(), used));
         }
         for (String line : outcome.errors().lines().toList()) {

@@ -126,7 +126,9 @@ class RollbackTest extends Fixture {
         consumer.refresh();
         assertEquals(INITIAL, item(consumer, 1).values());
         assertNotSame(item(consumer, 1).tags, item(consumer, 1).tags);
-        publish(FULL + "\n" + FULL.replace("'id':1", "'id':2").replace("'Teapot'", "null") + "\n{'id':3}");
+        publish(FULL + "\n" + FULL.replace("'id':1", "'id':2").replace("'Teapot'", "null") + "\n{'id':3}",
+                "--hold-back");
+        run("unpin");
         consumer.refresh();
         assertNull(item(consumer, 2).title);
         rejects("the value is null", () -> item(consumer, 3));

@@ -214,7 +214,7 @@ class StarterTest {
         start();
         Consumer consumer = context.getBean(Consumer.class);
         items.publish("Shop", "id", "{\"id\": 1}");
-        for (List<String> command : List.of(List.of("pin", items.url(), "1"), List.of("unpin", items.url()))) {
+        for (List<String> command : List.of(List.of("pin", items.url(), "1"), List.of("unpin", items.url(), "latest"))) {
             var line = new ArrayList<>(List.of(System.getenv("HOLLOWCAST_PROGRAM"), "--state-dir", folder + "/state"));
             line.addAll(command);
             assertEquals(0, new ProcessBuilder(line).start().waitFor());

@@ -1,0 +1,103 @@
+//! After a person sends consumers back, a person names the version that goes forward (semantics 21).
+
+use super::{PLAN, log, marked, publish, with_first_version};
+use crate::support::{RunResult, Sandbox};
+
+const WITHHELD: i32 = 13;
+
+fn nightly(sandbox: &Sandbox, price: u64, options: &[&str]) -> RunResult {
+    sandbox.publish("prices.csv", &format!("id,price\ntea,{price}\n"), options)
+}
+
+/// Checks the price that `get`, `find` and `export` print.
+#[track_caller]
+fn serves(sandbox: &Sandbox, price: u64) {
+    for (verb, rest) in [("get", &["tea"][..]), ("find", &["id=tea"]), ("export", &[])] {
+        assert_eq!(sandbox.run(verb, rest).succeeds().json()["price"], price, "{verb}");
+    }
+}
+
+#[test]
+fn an_abort_holds_all_later_versions_semantics_21() {
+    let sandbox = with_first_version();
+    publish(&sandbox, 666, PLAN);
+    serves(&sandbox, 1);
+    sandbox.run("rollout back", &[]).succeeds();
+    nightly(&sandbox, 666, &[]).fails(WITHHELD, &["diff URL 1 2", "unpin URL 2"]);
+    for (price, options) in [(667, &[][..]), (668, PLAN), (669, &["--now"])] {
+        nightly(&sandbox, price, options).fails(WITHHELD, &["consumers do not get it"]);
+    }
+    sandbox.run("set", &["tea", "price=2"]).fails(WITHHELD, &["unpin URL 6"]);
+    serves(&sandbox, 1);
+    assert_eq!(sandbox.run("get", &["tea", "--version=latest"]).succeeds().json()["price"], 2);
+    let status = sandbox.run("status", &[]).stdout;
+    assert!(status.contains("version 6 waits") && status.contains("unpin URL 6"), "{status}");
+    assert!(status.contains(&format!("diff {} 1 6", sandbox.dataset().display())), "{status}");
+    sandbox.run("unpin", &["6"]).succeeds();
+    serves(&sandbox, 2);
+}
+
+#[test]
+fn a_rollback_holds_complete_records_but_no_change_semantics_21() {
+    let sandbox = with_first_version();
+    publish(&sandbox, 2, &[]);
+    publish(&sandbox, 666, &[]);
+    sandbox.run("rollback", &["2"]).succeeds();
+    nightly(&sandbox, 666, &["--now"]).fails(WITHHELD, &["rollback to version 2", "unpin URL 5"]);
+    sandbox.run("unpin", &[]).fails(5, &["nobody has declared version 5 good"]);
+    nightly(&sandbox, 667, &[]).fails(WITHHELD, &["unpin URL 6"]);
+    serves(&sandbox, 2);
+    sandbox.run("rollback", &["1"]).succeeds();
+    serves(&sandbox, 1);
+    sandbox.run("set", &["tea", "price=3"]).succeeds();
+    serves(&sandbox, 3);
+}
+
+#[test]
+fn a_bare_unpin_releases_nothing_that_was_withdrawn_semantics_21() {
+    let sandbox = with_first_version();
+    sandbox.run("pin", &["1"]).succeeds();
+    publish(&sandbox, 2, &[]);
+    publish(&sandbox, 666, &[]);
+    sandbox.run("unpin", &[]).succeeds();
+
+    sandbox.run("pin", &["2"]).succeeds();
+    sandbox.run("pin", &["2", "--ring=lab"]).succeeds();
+    publish(&sandbox, 667, &[]);
+    let before = log(&sandbox);
+    for rest in [&[][..], &["--now"], PLAN, &["--ring=lab"], &["2"]] {
+        sandbox.run("unpin", rest).fails(5, &["at version 2", "diff URL 2 4", "unpin URL 4"]);
+    }
+    assert_eq!(log(&sandbox), before);
+    publish(&sandbox, 2, &[]);
+    sandbox.run("unpin", &[]).succeeds();
+    publish(&sandbox, 3, &[]);
+    sandbox.run("unpin", &["--ring=lab"]).succeeds();
+    assert_eq!(marked(&sandbox, "target"), [6]);
+}
+
+#[test]
+fn a_review_ends_only_with_the_newest_version_semantics_21() {
+    let sandbox = Sandbox::new();
+    publish(&sandbox, 1, &["--type=Price", "--key=id", "--hold-back"]);
+    sandbox.run("export", &[]).fails(4, &["--version latest"]);
+    sandbox.run("unpin", &[]).succeeds();
+    publish(&sandbox, 2, &["--hold-back"]);
+    publish(&sandbox, 3, PLAN);
+    serves(&sandbox, 1);
+    for rest in [&[][..], &["2"]] {
+        sandbox.run("unpin", rest).fails(5, &["unpin URL 3"]);
+    }
+    sandbox.run("unpin", &["3"]).succeeds();
+    serves(&sandbox, 3);
+}
+
+#[test]
+fn limits_on_change_compare_with_what_consumers_have_after_an_abort() {
+    let sandbox = with_first_version();
+    let limit = "--max-field-change=price=0%";
+    publish(&sandbox, 666, PLAN);
+    sandbox.run("rollout back", &[]).succeeds();
+    nightly(&sandbox, 2, &[limit]).fails(3, &["against the pinned version 1"]);
+    nightly(&sandbox, 1, &[limit]).fails(WITHHELD, &["version 3 is published"]);
+}
