@@ -382,6 +382,9 @@ impl Follower {
             return Ok(self.report(from, Transfer::default(), started));
         }
         let target = self.target(entry, pin).await?;
+        if self.is_ring_pinned(entry) && self.hold != self.identity.target(entry).hold {
+            self.forget_fallback(entry.dataset).await;
+        }
         if is_paced && pin.is_none() && self.is_early() && self.can_wait(entry, &target).await {
             self.pace.is_waiting = true;
             self.hold.clone_from(&self.identity.target(entry).hold);

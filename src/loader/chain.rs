@@ -8,6 +8,7 @@ mod pages;
 mod previous;
 mod stored;
 mod taken_back;
+mod withdrawn;
 
 use std::collections::HashMap;
 

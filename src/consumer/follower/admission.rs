@@ -10,7 +10,7 @@ use crate::error::{Error, Result};
 use crate::fleet::{Loading, Trouble, TroubleKind};
 use crate::format::ManifestReference;
 use crate::identifiers::{DatasetId, Version};
-use crate::loader::Loaded;
+use crate::loader::{Chain, Loaded};
 use crate::log::LogEntry;
 use crate::state::State;
 use crate::tasks::panic_text;
@@ -25,25 +25,36 @@ pub(in crate::consumer) type Test =
 
 impl Follower {
     /// Fails if `target` was refused before, or if the program died of it and has another version to serve.
-    pub(super) fn check_past(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
+    pub(super) async fn check_past(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
         self.note_attempt(entry.dataset, target);
         if let Some((_, refusal)) = self.refusals.iter().find(|(refused, _)| refused == target) {
             return Err(refusal.clone().into());
         }
         let Some(membership) = &self.membership else { return Ok(()) };
-        let is_good = |own: &Loaded| {
-            own.state.dataset() == entry.dataset && !membership.is_suspect(own.state.version())
-        };
-        let has_other = self.older_than(entry.dataset, target.version).is_some()
-            || version_before(entry, target).is_some()
-            || self.own().is_some_and(is_good);
-        if has_other && self.is_fatal(entry.dataset, target.version) {
+        if self.is_fatal(entry.dataset, target.version) && Box::pin(self.can_avoid(entry, target)).await? {
             // Trouble with another version may have replaced this one.
             let (version, message) = (target.version, "the process died of it twice".to_owned());
             membership.note(entry.dataset, Trouble { version, kind: TroubleKind::Died, message });
             return Err(ConsumerError::Fatal { version: target.version }.into());
         }
         Ok(())
+    }
+
+    /// Tells whether there is an older version to serve instead of `target`, from which nobody has sent consumers away.
+    async fn can_avoid(&self, entry: &LogEntry, target: &ManifestReference) -> Result<bool> {
+        if self.version_before(entry, target).is_some() {
+            return Ok(true);
+        }
+        let older = self.older_than(entry.dataset, target.version).filter(|_| !self.is_ring_pinned(entry));
+        let Some(older) = older.map(|older| older.state.version()) else { return Ok(false) };
+        let chain = Chain::at(self.loader.dataset(), entry.clone());
+        let target_in = |entry: &LogEntry| self.identity.target(entry).version();
+        Ok(!chain.has_sent_back(older, self.position.seen(), target_in).await?
+            && !chain.has_rollback_after(older, target).await?)
+    }
+
+    pub(super) fn is_ring_pinned(&self, entry: &LogEntry) -> bool {
+        self.identity.target(entry).is_pinned()
     }
 
     /// Blames `version` for a death until the result is dropped.
@@ -96,13 +107,28 @@ impl Follower {
         membership.expose(new.state.dataset(), new.state.version());
     }
 
-    /// Records the current state for a restart that cannot use `new`.
+    /// Records the current state for a restart that cannot use `new`, unless `new` is to take its place for good.
     pub(super) async fn record_fallback(&self, new: &Loaded) {
-        if let Some(membership) = &self.membership
-            && let Some(older) = self.older_than(new.state.dataset(), new.state.version())
-            && !membership.is_suspect(older.state.version())
-        {
+        let Some(membership) = &self.membership else { return };
+        let Some(older) = self.older_than(new.state.dataset(), new.state.version()) else { return };
+        let is_sent_away = |entry: Arc<LogEntry>| {
+            let rollout = entry.rollout.as_ref().filter(|rollout| rollout.version == new.reference);
+            self.is_ring_pinned(&entry)
+                || rollout.is_some_and(|rollout| rollout.before.version < older.state.version())
+        };
+        let is_rollback = new.manifest.as_ref().is_some_and(|manifest| manifest.restores.is_some());
+        if is_rollback || self.entry.load_full().is_some_and(is_sent_away) {
+            self.forget_fallback(new.state.dataset()).await;
+        } else if !membership.is_suspect(older.state.version()) {
             self.record_as(older, &self.fallback_key()).await;
+        }
+    }
+
+    /// Keeps a restart from going back, which it could do without asking the store.
+    pub(super) async fn forget_fallback(&self, dataset: DatasetId) {
+        if self.membership.is_some() {
+            let key = self.fallback_key();
+            self.forget_records(dataset, move |record| record.ring == key).await;
         }
     }
 
@@ -170,7 +196,13 @@ impl Follower {
         entry: &LogEntry,
         target: &ManifestReference,
     ) -> Option<ManifestReference> {
-        version_before(entry, target).filter(|before| !self.serves(before))
+        self.version_before(entry, target).filter(|before| !self.serves(before))
+    }
+
+    /// The version that the fleet served before the rollout of `target`, if it is still kept and no pin rules it out.
+    fn version_before(&self, entry: &LogEntry, target: &ManifestReference) -> Option<ManifestReference> {
+        let rollout = entry.rollout.as_ref().filter(|rollout| rollout.version == *target)?;
+        Some(rollout.before).filter(|before| before.version >= entry.floor && !self.is_ring_pinned(entry))
     }
 
     pub(super) fn serves(&self, version: &ManifestReference) -> bool {
@@ -181,10 +213,4 @@ impl Follower {
     fn older_than(&self, dataset: DatasetId, version: Version) -> Option<&Loaded> {
         self.own().filter(|loaded| loaded.state.dataset() == dataset && loaded.state.version() < version)
     }
-}
-
-/// The version that the fleet served before the rollout of `target`, if it is still kept.
-fn version_before(entry: &LogEntry, target: &ManifestReference) -> Option<ManifestReference> {
-    let rollout = entry.rollout.as_ref().filter(|rollout| rollout.version == *target)?;
-    Some(rollout.before).filter(|before| before.version >= entry.floor)
 }

@@ -64,7 +64,7 @@ impl Follower {
         if self.serves(target) {
             return Ok(Transfer::default());
         }
-        self.check_past(entry, target)?;
+        self.check_past(entry, target).await?;
         if let Some(kept) = self.kept.take(target).filter(|kept| kept.state.is_intact()) {
             let _loading = self.begin_load(target);
             self.tail.recorded().await;

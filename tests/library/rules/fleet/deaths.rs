@@ -3,6 +3,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use super::*;
+use crate::support::releases::release_newest;
 
 /// Starts a consumer whose program panics after `seconds`. Returns the version that it served.
 async fn die(builder: ConsumerBuilder, seconds: u64) -> u64 {
@@ -125,4 +126,61 @@ async fn a_death_in_a_test_blames_the_new_version_and_no_other_consumer_of_the_p
     assert!(error.to_string().contains("avoids version 2"), "{error}");
     assert_eq!(version(&start(world.resident().name("other")).await), 2);
     assert_eq!(world.troubles().await, [(TroubleKind::Died, 2)]);
+}
+
+/// The host has served version 2, which is bad, and could fall back to version 1.
+async fn world_with_bad_version() -> World {
+    let world = world().await;
+    assert_eq!(version(&start(world.resident()).await), 2);
+    world
+}
+
+async fn roll_back_to_first(world: &World) {
+    let builder = Producer::builder(&world.dataset, schema()).memory(Memory::Heap);
+    let mut producer = builder.takeover(TakeoverPolicy::TakeOver).start().await.unwrap();
+    producer.rollback(hollowcast::Version(1)).await.unwrap();
+    producer.stop().await;
+}
+
+/// Lets the program die twice of `expected`, and checks that it still gets that version.
+async fn stays_after_two_deaths(world: &World, expected: u64) {
+    for _ in 0..3 {
+        assert_eq!(die(world.resident(), 1).await, expected);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn deaths_never_lead_back_from_a_rollback_semantics_33() {
+    let world = world_with_bad_version().await;
+    roll_back_to_first(&world).await;
+    stays_after_two_deaths(&world, 3).await;
+    world.store.set_frozen(true);
+    // With no version left to serve, the start may wait for the store.
+    let started = tokio::time::timeout(Duration::from_secs(60), world.resident().start()).await;
+    assert_ne!(started.ok().and_then(Result::ok).map(|consumer| version(&consumer)), Some(2));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pin_ends_the_fallback_semantics_33() {
+    let world = world().await;
+    for expected in [2, 2, 1] {
+        assert_eq!(die(world.resident(), 1).await, expected);
+    }
+    world.operator().pin("", hollowcast::Version(2), "version 1 is wrong").await.unwrap();
+    stays_after_two_deaths(&world, 2).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn deaths_never_lead_to_a_version_that_was_withdrawn_while_the_host_was_down_semantics_33() {
+    let world = world_with_bad_version().await;
+    let mut operator = world.operator();
+    operator.pin("", hollowcast::Version(1), "wrong price").await.unwrap();
+    world.publish().await;
+    release_newest(&mut operator).await;
+    stays_after_two_deaths(&world, 3).await;
+
+    let world = world_with_bad_version().await;
+    roll_back_to_first(&world).await;
+    world.publish().await;
+    stays_after_two_deaths(&world, 4).await;
 }
