@@ -1,6 +1,7 @@
 //! The id of the dataset at a URL. Without it, a consumer that starts without a network does not know which served state belongs to its dataset.
 //!
 //! A file in `origins/` is one line: the dataset id, a space, and the URL. An empty file with the extension `retired` marks a deleted dataset.
+//! One with the extension `purged` has the id and the floor of the last complete purge.
 
 use std::ffi::OsStr;
 use std::path::PathBuf;
@@ -9,7 +10,7 @@ use std::{fs, io};
 use super::error::if_usable;
 use super::signed::SIGNED;
 use super::{CacheError, StateDirectory};
-use crate::identifiers::{ContentHash, DatasetId};
+use crate::identifiers::{ContentHash, DatasetId, Version};
 use crate::store::{Dataset, Store};
 
 impl StateDirectory {
@@ -64,6 +65,26 @@ impl StateDirectory {
         }
     }
 
+    /// Tells whether the versions of the dataset at `url` were purged up to `floor`.
+    pub(crate) fn is_purged(&self, url: &str, dataset: DatasetId, floor: Version) -> bool {
+        fs::read_to_string(self.purged_path(url)).is_ok_and(|content| content == purged(dataset, floor))
+    }
+
+    /// Records a purge, so that the next start need not repeat it.
+    pub(crate) fn note_purged(
+        &self,
+        url: &str,
+        dataset: DatasetId,
+        floor: Version,
+    ) -> Result<(), CacheError> {
+        self.ensure_exists()?;
+        self.write_file(&self.purged_path(url), purged(dataset, floor).as_bytes())
+    }
+
+    fn purged_path(&self, url: &str) -> PathBuf {
+        self.origin_path(url).with_extension("purged")
+    }
+
     fn retired_path(&self, dataset: &Dataset) -> PathBuf {
         self.origin_path(&dataset.identity()).with_extension("retired")
     }
@@ -91,6 +112,10 @@ impl StateDirectory {
     fn origin_path(&self, url: &str) -> PathBuf {
         self.path().join("origins").join(ContentHash::of(url.as_bytes()).to_string())
     }
+}
+
+fn purged(dataset: DatasetId, floor: Version) -> String {
+    format!("{dataset}:{}\n", floor.0)
 }
 
 fn content_of(dataset: DatasetId, url: &str) -> String {

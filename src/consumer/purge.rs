@@ -24,7 +24,21 @@ impl Shared {
             // Another process may have written the deleted record in place of that of this one.
             Ok(true) => self.follower.lock().await.record().await,
             Ok(false) => (),
-            Err(error) => Purger::warn(&error),
+            Err(error) => return Purger::warn(&error),
+        }
+        if !self.reaper.holds(|state| cutoff.drops(state)) {
+            self.compactor.loader.note_purge(cutoff).await;
+        }
+    }
+
+    /// Purges if the floor has risen since the host last did so. A short job ends before the scheduler would.
+    pub(super) async fn purge_at_start(&self) {
+        let Ok(mut purger) = Purger::new(&self.compactor.loader) else { return };
+        // The states from before a compaction stay until the purge after it.
+        for _ in 0..2 {
+            if self.entry.load_full().is_some_and(|entry| self.compactor.loader.is_purge_pending(&entry)) {
+                self.purge(&mut purger).await;
+            }
         }
     }
 

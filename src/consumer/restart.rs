@@ -95,6 +95,7 @@ impl Shared {
 
     /// The scheduler repeats a compaction that fails here.
     async fn compact_at_start(self: Arc<Self>) {
+        self.purge_at_start().boxed().await;
         let thresholds = self.compactor.thresholds_for(&self.state.load());
         // A pinned version gains no steps.
         let follows_log = self.pinned.load().is_none();

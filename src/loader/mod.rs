@@ -352,6 +352,9 @@ impl VersionLoader {
         entry: &LogEntry,
         target: &ManifestReference,
     ) -> Result<Moved> {
+        if current.is_none() {
+            self.purge_at_start(entry).boxed().await;
+        }
         let mut current = current.filter(|loaded| !loaded.state.has_wrong_rows());
         // A failing disk may damage each download, so there is only one more try.
         let mut may_try_again = true;

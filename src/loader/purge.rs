@@ -2,6 +2,9 @@
 //!
 //! A section tells neither its dataset nor its version. So all sections that exist when the floor rises become candidates, and each is evicted as soon
 //! as no process maps it and no recorded state names it. That covers indexes, packed rows, refused versions and the files of other releases.
+//!
+//! A process that runs for long purges at intervals. A short job would end before that, so each start purges too, unless the state
+//! directory has the note of a complete purge for the present floor.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -136,8 +139,9 @@ impl Purger {
             true => loader.compact_in_place(state, DueTables::WithRowsBelow(cutoff.floor)).await,
             false => Ok(()),
         };
-        if let Err(error) = compacted.and(self.sweep(loader, cutoff).await) {
-            Self::warn(&error);
+        match compacted.and(self.sweep(loader, cutoff).await) {
+            Ok(_) => loader.note_purge(cutoff).await,
+            Err(error) => Self::warn(&error),
         }
         self.due_at = loader.dataset.environment().clock.monotonic() + self.interval;
     }
@@ -151,6 +155,44 @@ impl VersionLoader {
     /// Removes the files of the versions below the floor of `entry` from the state directory, unless they are in use.
     pub async fn purge(&self, entry: &LogEntry) -> Result<()> {
         let Some(cutoff) = Cutoff::new(entry, None) else { return Ok(()) };
-        Purger::new(self)?.sweep(self, cutoff).await.map(drop)
+        Purger::new(self)?.sweep(self, cutoff).await?;
+        self.note_purge(cutoff).await;
+        Ok(())
+    }
+
+    /// Runs [`VersionLoader::purge`] for a process that has no state yet, unless that was done for this floor.
+    pub(super) async fn purge_at_start(&self, entry: &LogEntry) {
+        if self.is_purge_pending(entry)
+            && let Err(error) = self.purge(entry).await
+        {
+            Purger::warn(&error);
+        }
+    }
+
+    /// Tells whether the floor has changed since the last complete purge of the state directory.
+    pub(crate) fn is_purge_pending(&self, entry: &LogEntry) -> bool {
+        let directory = self.segments.state_directory().filter(|_| !entry.floor.is_none());
+        directory.is_some_and(|own| !own.is_purged(&self.dataset.identity(), entry.dataset, entry.floor))
+    }
+
+    /// Notes that the purge for `cutoff` is complete, unless a state in use still has rows of deleted versions.
+    pub(crate) async fn note_purge(&self, cutoff: Cutoff) {
+        let Cutoff { dataset, floor, current, needs_compaction, .. } = cutoff;
+        let directory = self.segments.state_directory().filter(|_| !needs_compaction && current >= floor);
+        let (Some(own), url) = (directory.cloned(), self.dataset.identity()) else { return };
+        let noted = workers::run_blocking(move || {
+            let has_old_rows = |record: &ServedState, is_own: bool| {
+                (is_own || record.ring == LOADED) && record.oldest_version() < floor
+            };
+            for directory in [&own, &own.twin()] {
+                if (Records { directory, url: &url, dataset }).any(has_old_rows)? {
+                    return Ok(());
+                }
+            }
+            if own.is_purged(&url, dataset, floor) { Ok(()) } else { own.note_purged(&url, dataset, floor) }
+        });
+        if let Err(error) = noted.await {
+            tracing::debug!(%error, "the next start repeats the purge");
+        }
     }
 }

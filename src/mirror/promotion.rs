@@ -13,6 +13,7 @@ use crate::identifiers::Sequence;
 use crate::loader::Chain;
 use crate::log::{Claim, LogEntry, Marker, Role, Tail};
 use crate::signing::Signer;
+use crate::signing::survey::{Remains, Survey};
 use crate::store::trust::DatasetTrust;
 use crate::store::{Dataset, Writers, ensure_supported};
 
@@ -31,8 +32,8 @@ pub struct Promotion {
 /// The new entry is a claim, and in a signed dataset a repair. Its number is above `above`, and above all that a paused mirror process could write.
 ///
 /// # Errors
-/// `Invalid` if the dataset is no mirror, or if it is signed and a key is missing; `NotFound` if its first copy is incomplete, or if it is signed
-/// and lacks objects that a ring needs. It stays a mirror in these cases.
+/// `Invalid` if the dataset is no mirror, or if it is signed and a key is missing; `NotFound` if its first copy is incomplete, or if it
+/// lacks objects that a ring needs. It stays a mirror in these cases.
 pub fn promote<'a>(
     dataset: &'a Dataset,
     by: &'a str,
@@ -42,7 +43,7 @@ pub fn promote<'a>(
     promote_with(dataset, by, above, bus, false)
 }
 
-/// As [`promote`]. If it `accepts_loss`, it also promotes a signed mirror that lacks objects; see [`Signer::accept_loss`].
+/// As [`promote`]. If it `accepts_loss`, it also promotes a mirror that lacks objects; see [`Signer::accept_loss`].
 pub fn promote_with<'a>(
     dataset: &'a Dataset,
     by: &'a str,
@@ -87,12 +88,7 @@ async fn end_mirror(dataset: &Dataset, accepts_loss: bool) -> Result<Sequence> {
         if marker.role == Role::Promoted {
             return Ok(marker.limit);
         }
-        if dataset.signs()? {
-            Chain::despite_retention(dataset, |chain| {
-                ensure_repairable(dataset, chain.entry().sequence, accepts_loss)
-            })
-            .await?;
-        }
+        Chain::despite_retention(dataset, |chain| ensure_complete(dataset, chain, accepts_loss)).await?;
         ensure_supported(dataset, Writers::Several).await?;
         let promoted = Marker { role: Role::Promoted, ..marker };
         if promoted.store(dataset).await?.is_some() {
@@ -102,9 +98,17 @@ async fn end_mirror(dataset: &Dataset, accepts_loss: bool) -> Result<Sequence> {
     Err(MirrorError::Contention(dataset.to_string()).into())
 }
 
-/// Fails if the repair that promotes a signed mirror would be refused.
-async fn ensure_repairable(dataset: &Dataset, tail: Sequence, accepts_loss: bool) -> Result<()> {
-    match Signer::new(dataset, "").accept_loss(true).plan_repair(tail, None).await?.lost {
+/// Fails if the mirror has lost a version that a ring needs, or if the repair that promotes a signed one would be refused.
+async fn ensure_complete(dataset: &Dataset, chain: Chain, accepts_loss: bool) -> Result<()> {
+    let tail = chain.entry();
+    let lost = if dataset.signs()? {
+        Signer::new(dataset, "").accept_loss(true).plan_repair(tail.sequence, None).await?.lost
+    } else if let Remains::Lost { version } = Survey::of(dataset).await?.remains(tail).await? {
+        Some(version)
+    } else {
+        None
+    };
+    match lost {
         Some(version) if !accepts_loss => {
             Err(MirrorError::Incomplete { to: dataset.to_string(), version }.into())
         }

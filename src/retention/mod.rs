@@ -170,7 +170,7 @@ impl Retention {
         Ok(RetentionReport {
             before: before.floor,
             floor: after.floor,
-            target: before.oldest_needed(),
+            target: after.oldest_needed(),
             by_number: self.policy.by_number(before),
             wanted: raise.keep_from.max(after.oldest_version()),
             oldest: after.oldest_version(),

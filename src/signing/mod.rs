@@ -28,7 +28,7 @@ pub(crate) mod listing;
 pub(crate) mod publishers;
 mod repair;
 mod signer;
-mod survey;
+pub(crate) mod survey;
 
 use bytes::Bytes;
 use futures::{Stream, StreamExt, TryStreamExt};

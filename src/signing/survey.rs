@@ -14,14 +14,14 @@ use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectKind};
 
 /// The manifests and blobs in the store. Their presence and lengths count, and not their content, whose check would take hours in an emergency.
-pub(super) struct Survey {
+pub(crate) struct Survey {
     /// Has no keys, so that it also sees the versions from before the adoption. They can only raise the floor.
     dataset: Dataset,
     lengths: HashMap<String, u64>,
 }
 
 /// What is left of the state of an entry.
-pub(super) enum Remains {
+pub(crate) enum Remains {
     /// The state without the older versions and the snapshots that are gone.
     Whole(Box<LogEntry>),
     /// The newest version or a target cannot be loaded or verified.
@@ -29,7 +29,7 @@ pub(super) enum Remains {
 }
 
 impl Survey {
-    pub(super) async fn of(dataset: &Dataset) -> Result<Self> {
+    pub(crate) async fn of(dataset: &Dataset) -> Result<Self> {
         let kinds = [ObjectKind::Manifests, ObjectKind::Snapshots, ObjectKind::Deltas, ObjectKind::Reverse];
         let listed = try_join_all(kinds.map(|kind| dataset.list(kind, None))).await?;
         let lengths = listed.into_iter().flatten().map(|object| (object.name.to_string(), object.bytes));
@@ -37,7 +37,7 @@ impl Survey {
     }
 
     /// Costs a request for every 256 versions.
-    pub(super) async fn remains(&self, entry: &LogEntry) -> Result<Remains> {
+    pub(crate) async fn remains(&self, entry: &LogEntry) -> Result<Remains> {
         let (links, _) = Chain::at(&self.dataset, entry.clone()).readable_links().await?;
         let mut left = entry.clone();
         left.snapshots.retain(|snapshot| self.has(&snapshot.blob()));

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::Args;
 use futures::{StreamExt, stream};
 use hollowcast::announce::Bus;
@@ -16,6 +16,7 @@ use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::mirror::{Mirror, MirrorStatus, Promotion, promote_with};
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::rules;
 use hollowcast::{Dataset, Store};
 use hollowcast_runtime::discovery::{Discovery, Listing};
 use serde_json::json;
@@ -80,7 +81,7 @@ pub(crate) struct MirrorVerb {
     /// The highest entry that consumers have seen. With --promote, and only if it is more than a million above the log of the mirror
     #[arg(long, value_name = "ENTRY", conflicts_with = "to")]
     above: Option<u64>,
-    /// With --promote: accept that a signed mirror lacks objects. New hosts may not start until all records are published again
+    /// With --promote: accept that the mirror lacks objects. New hosts may not start until all records are published again
     #[arg(long, conflicts_with = "to")]
     accept_loss: bool,
 }
@@ -128,7 +129,8 @@ impl MirrorVerb {
                 let mut note = mirror.source_note();
                 let copied = deleted::copy_and_note(&mut mirror, &mut note).await?;
                 warn_if_stopped(from).await;
-                output.copied(from.name(), &copied, "")
+                output.copied(from.name(), &copied, "")?;
+                ensure_rules_copied(from).await
             };
             return match &all {
                 Some(all) => {
@@ -216,6 +218,12 @@ impl MirrorVerb {
         }
         Ok(())
     }
+}
+
+/// Fails if the stored rules are damaged. A mirror leaves them out so that consumers need not wait, but a backup needs them.
+async fn ensure_rules_copied(from: &Dataset) -> Result<()> {
+    let read = rules::read(from).await;
+    read.map(drop).context("the versions are copied, but the stored rules are not")
 }
 
 /// Lists the datasets of `store`, and fails if it has none.

@@ -2,13 +2,14 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::Dataset;
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::prelude::*;
 use hollowcast::retention::{Retention, RetentionPolicy, RetentionReport};
+use hollowcast::{Dataset, Error, ErrorKind, Version};
 use hollowcast_runtime::status::short_history_text;
 use serde_json::{Value, json};
 
+use super::snapshot::snapshot_builder;
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit;
 use crate::output::{bytes, counted, message, print, print_json};
@@ -23,7 +24,9 @@ use crate::session::Session;
 /// The log has room for 8,000 to 16,000 versions. If that is less than --max-age, a warning says how much is kept.
 ///
 /// With --max-age 0s, it also purges the deleted versions from the state directory of this host. Running consumers and producers purge theirs within minutes.
-/// With --keep 1 as well, it erases the findings of all refused versions, which can quote records.
+///
+/// With --keep 1 as well, it erases all history: it adds a snapshot to the newest version, and erases the findings of all refused versions, which
+/// can quote records. It fails if a pin or a rollout keeps an older version.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast retain ./data/airports --dry-run
@@ -53,7 +56,16 @@ impl Retain {
         let policy = RetentionPolicy { versions: self.keep, max_age: self.max_age.into() };
         let dataset = self.dataset.open(common)?;
         let mut retention = Retention::new(&dataset, user_and_host(), policy).message(&self.message)?;
-        let retained = if self.dry_run { retention.plan().await? } else { retention.run(&*bars()).await? };
+        let mut retained =
+            if self.dry_run { retention.plan().await? } else { retention.run(&*bars()).await? };
+        let (erases, newest) = (self.keep == 1 && self.max_age.is_zero(), retained.latest);
+        // The first run has made room for the snapshot, if the disk was full.
+        if erases && !self.dry_run && retained.oldest < newest && retained.target == newest {
+            Box::pin(add_snapshot(&dataset, common, newest, &self.message)).await?;
+            let earlier = retained.objects;
+            retained = retention.run(&*bars()).await?;
+            retained.objects.extend(earlier);
+        }
         // Routine runs leave the files alone, because the next `publish` on this host would have to download its base.
         if self.max_age.is_zero()
             && !self.dry_run
@@ -62,7 +74,14 @@ impl Retain {
         {
             message(format_args!("the state directory of this host was not purged: {error}"));
         }
-        self.explain(&retained);
+        if !erases {
+            self.explain(&retained);
+        } else if self.dry_run && retained.oldest < newest && retained.target == newest {
+            message(format_args!(
+                "without --dry-run, version {} gets a snapshot, and all older versions are deleted too",
+                retained.latest
+            ));
+        }
         match Box::pin(retention.short_history()).await {
             Ok(None) => {}
             Ok(Some(history)) => {
@@ -74,6 +93,9 @@ impl Retain {
             print_json(&self.json(&retained))?;
         } else {
             print(self.text(&retained).as_bytes())?;
+        }
+        if erases && retained.target < newest {
+            return Err(kept_by_hold(retained.target, newest).into());
         }
         Ok(exit::DONE)
     }
@@ -132,6 +154,20 @@ impl Retain {
         };
         text
     }
+}
+
+async fn add_snapshot(dataset: &Dataset, common: &Common, version: Version, why: &str) -> Result<()> {
+    let Session { loader } = Session::open(dataset, common)?;
+    snapshot_builder(loader, why)?.build(Some(version)).await?;
+    Ok(())
+}
+
+fn kept_by_hold(held: Version, newest: Version) -> Error {
+    let problem = format!(
+        "the versions before version {newest} are not erased, because consumers are held at version {held}, or a \
+         rollout may return to it; end the holds that `hollowcast rollout status` lists, and run this command again"
+    );
+    Error::new(ErrorKind::Conflict, problem)
 }
 
 async fn purge(dataset: &Dataset, common: &Common) -> Result<()> {

@@ -133,7 +133,7 @@ fn steps_after_loss(entry: &LogEntry) -> String {
     });
     format!(
         "`hollowcast publish URL FILE --accept-break --now` with all records (and with --type and --key if no version \
-         is readable), {}`hollowcast snapshot URL` and `hollowcast retain URL --keep 1 --max-age 0s`",
+         is readable), {}and `hollowcast retain URL --keep 1 --max-age 0s`",
         unpins.collect::<String>()
     )
 }

@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::format::Compression;
-use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::loader::{VersionLoader, VersionName};
 use hollowcast::internal::prelude::*;
 use hollowcast::producer::{SnapshotBuilder, SnapshotOutcome};
 use serde_json::json;
@@ -48,10 +48,7 @@ impl Snapshot {
             }
             name => optional_version_of(loader.dataset(), name).await?,
         };
-        let mut builder = SnapshotBuilder::new(loader, user_and_host(), Compression::default())
-            .compression_by_size()
-            .message(&self.message)?;
-        let built = builder.build(version).await?;
+        let built = snapshot_builder(loader, &self.message)?.build(version).await?;
         let (snapshot, is_new) = (built.snapshot(), matches!(built, SnapshotOutcome::Added(_)));
         if common.json {
             print_json(&json!({"version": snapshot.version.0, "added": is_new, "bytes": snapshot.bytes}))?;
@@ -61,4 +58,11 @@ impl Snapshot {
         }
         Ok(exit::DONE)
     }
+}
+
+/// Returns a builder that writes in the name of user and host, with the message `why`.
+pub(super) fn snapshot_builder(loader: VersionLoader, why: &str) -> Result<SnapshotBuilder> {
+    Ok(SnapshotBuilder::new(loader, user_and_host(), Compression::default())
+        .compression_by_size()
+        .message(why)?)
 }

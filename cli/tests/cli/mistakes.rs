@@ -133,6 +133,17 @@ fn absent_keys_to_remove_get_a_warning() {
 }
 
 #[test]
+fn quoted_keys_and_json_are_refused_as_keys_to_remove() {
+    let sandbox = published(AIRPORTS);
+    for key in [r#""KJFK""#, r#"{"icao":"KJFK"}"#] {
+        sandbox
+            .run_with_input("publish", &["--delete", "-"], format!("EDDF\n{key}\n"))
+            .fails(3, &[&format!("has no key `{key}` to remove"), "one plain key on each line"]);
+    }
+    assert_eq!(sandbox.versions(), [1]);
+}
+
+#[test]
 fn a_mark_for_no_value_is_refused_until_it_is_named() {
     let (sandbox, content) = (Sandbox::new(), format!("{AIRPORTS}LFPG,NAME,?\n"));
     let publish = |option| sandbox.publish("1.csv", &content, &["--type=Airport", "--key=icao", option]);

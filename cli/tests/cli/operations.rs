@@ -2,8 +2,9 @@
 
 use serde_json::json;
 
-use crate::support::Sandbox;
 use crate::support::airports::{FIRST, two_versions};
+use crate::support::waiting::WithDeadline;
+use crate::support::{RunResult, Sandbox};
 
 #[test]
 fn a_version_can_be_held_back_and_get_a_snapshot() {
@@ -133,7 +134,7 @@ fn all_new(turn: u32) -> String {
 #[test]
 fn retain_explains_why_it_keeps_more_versions() {
     let sandbox = two_versions();
-    let retained = sandbox.run("retain", &["--keep", "1", "--max-age", "0s"]).succeeds();
+    let retained = sandbox.run("retain", &["--keep", "1", "--max-age", "1ms"]).succeeds();
     assert_eq!(retained.stdout, "versions 1 to 2 are kept; nothing to delete\n");
     let why = "versions from 1 on are kept because version 2 is built on the snapshot of version 1\n";
     assert_eq!(retained.stderr, why);
@@ -144,6 +145,38 @@ fn retain_explains_why_it_keeps_more_versions() {
     let held = "--keep counts back from version 1, at which consumers are held, or to which a rollout may return; see `hollowcast rollout status`\n";
     assert_eq!(sandbox.run("retain", &["--keep", "1"]).stderr, held);
     assert_eq!(sandbox.run("retain", &["--keep", "2"]).stderr, "");
+}
+
+#[test]
+fn an_erasure_deletes_all_older_versions_or_fails_semantics_14() {
+    let sandbox = two_versions();
+    let erase = |rest: &[&str]| sandbox.run("retain", &[&["--keep=1", "--max-age=0s"], rest].concat());
+    sandbox.run("pin", &["1", "--ring=legacy"]).succeeds();
+    for rest in [&[][..], &["--dry-run"]] {
+        erase(rest).fails(5, &["are not erased", "held at version 1"]);
+    }
+    sandbox.run("unpin", &["2", "--ring=legacy"]).succeeds();
+    erase(&["--dry-run"]).fails(0, &["version 2 gets a snapshot"]);
+    assert_eq!(sandbox.versions(), [2, 1]);
+    assert!(erase(&[]).succeeds().stdout.starts_with("versions 2 to 2 are kept"));
+    assert_eq!(sandbox.versions(), [2]);
+    sandbox.run("verify", &[]).succeeds();
+}
+
+#[test]
+fn a_backup_fails_without_the_rules_and_a_promotion_without_the_records() {
+    let sandbox = two_versions();
+    let backup = sandbox.folder().join("backup/airports");
+    sandbox.run("rules", &["--max-shrink=50%"]).succeeds();
+    std::fs::write(sandbox.dataset().join("rules/00000000000000000001"), "damaged").unwrap();
+    sandbox.run("mirror", &[backup.to_str().unwrap()]).fails(7, &["the stored rules are not"]);
+
+    std::fs::remove_dir_all(backup.join("snapshots")).unwrap();
+    let promote = |rest: &[&str]| {
+        RunResult::from(sandbox.program().arg("mirror").arg(&backup).arg("--promote").args(rest).run_to_end())
+    };
+    promote(&[]).fails(4, &["stays a mirror", "--accept-loss"]);
+    promote(&["--accept-loss"]).succeeds();
 }
 
 #[test]

@@ -80,7 +80,7 @@ fn publish_tells_when_its_plan_is_not_followed() {
     publish(&sandbox, 4, &[])
         .fails(0, &["3 versions in a row", "`hollowcast rollout start` releases version 4"]);
     sandbox.run("get", &["a"]).fails(0, &["version 3 was aborted", "pass --version 1"]);
-    sandbox.run("retain", &["--keep", "1", "--max-age", "0s"]).fails(0, &["counts back from version 1"]);
+    sandbox.run("retain", &["--keep", "1", "--max-age", "1ms"]).fails(0, &["counts back from version 1"]);
     sandbox
         .run("set", &["a", "value=5", "--now"])
         .fails(0, &["version 5 builds on version 3, which was aborted"]);

@@ -35,6 +35,7 @@ pub(super) enum Mismatch {
     NarrowFile { file: String, column: String, archive: Option<String>, fill: Option<Advice> },
     OnlySchema { files: String },
     MergedTwice { key: String },
+    MisreadKey { type_name: String, key: String },
     SchemaBreak { reasons: Vec<String> },
     WiderFields { reasons: Vec<String> },
     LostFields { fields: Vec<String> },
@@ -95,6 +96,11 @@ impl Classify for Mismatch {
             }
             Self::MergedTwice { key } => {
                 format!("an earlier record of the merge has the key {key} too; join the two records").into()
+            }
+            Self::MisreadKey { type_name, key } => {
+                Message::new(format!("{type_name} has no key `{key}` to remove, so nothing is published; "))
+                    + Term::DeleteOption
+                    + " expects one plain key on each line, without quotes or JSON"
             }
             Self::WiderFields { reasons } => {
                 let facts = Message::new("the schema is incompatible with the dataset; ");

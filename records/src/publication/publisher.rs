@@ -403,6 +403,7 @@ impl Publisher {
         self.fit_checks(records.schema())?;
         self.report_omissions(&records);
         let with_plain_keys = newest.filter(|_| self.declarations.is_none());
+        with_plain_keys.map_or(Ok(()), |newest| records.refuse_misread_keys(newest))?;
         for absent in with_plain_keys.iter().flat_map(|newest| records.absent_keys(newest)) {
             tell(
                 Message::new(format!("warning: {absent}; "))

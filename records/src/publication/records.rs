@@ -167,6 +167,19 @@ impl Records {
         })
     }
 
+    /// Refuses a key to remove that `state` does not have, if it looks like a quoted cell or like JSON. Its record would stay.
+    pub(super) fn refuse_misread_keys(&self, state: &State) -> Result<()> {
+        for TypeInput { name, deletes, .. } in &self.types {
+            let Some(table) = state.table(name) else { continue };
+            let absent = deletes.iter().filter(|key| table.get_bytes(key).is_none());
+            let mut texts = absent.map(|key| key_text(table.keys().kinds(), key));
+            if let Some(key) = texts.find(|key| key.starts_with(['"', '{'])) {
+                return Err(Mismatch::MisreadKey { type_name: name.clone(), key }.into());
+            }
+        }
+        Ok(())
+    }
+
     /// Checks the files against the options of a cycle, and adds the types to drop.
     fn cycle_options(&self, mut options: CycleOptions) -> Result<CycleOptions> {
         if self.options.content == Content::Complete && !options.allow_empty {

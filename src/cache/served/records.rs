@@ -82,6 +82,12 @@ impl Records<'_> {
         Ok(has_deleted)
     }
 
+    /// Tells whether `condition` holds for a record of any URL. Its second argument says whether the record is of this one.
+    pub(crate) fn any(&self, condition: impl Fn(&ServedState, bool) -> bool) -> Result<bool, CacheError> {
+        let paths = self.directory.served_state_paths_of(self.dataset)?;
+        Ok(paths.iter().any(|path| self.read(path).is_some_and(|state| condition(&state, self.is_own(path)))))
+    }
+
     /// Tells whether no process maps a section. A record names packed rows even if its process maps their plain form.
     fn is_unused(&self, name: SectionName) -> bool {
         let path = |name| self.directory.segment_path(name);

@@ -29,9 +29,14 @@ impl Chain {
 
     /// Tells whether a version after `version`, up to `last`, is a rollback. Costs a request for each of them. If there
     /// are more than the manifest of `last` lists, they count as having one.
-    pub(crate) async fn has_rollback_after(&self, version: Version, last: &ManifestReference) -> Result<bool> {
+    pub(crate) async fn has_rollback_after(
+        &self,
+        version: Version,
+        last: &ManifestReference,
+    ) -> Result<bool> {
         let Some(manifest) = unless_lost(self.manifest(last).await)? else { return Ok(false) };
-        let between: Vec<_> = self.kept_links(&manifest).filter(|link| link.version > version).cloned().collect();
+        let between: Vec<_> =
+            self.kept_links(&manifest).filter(|link| link.version > version).cloned().collect();
         if manifest.restores.is_some() || version.0 + 1 + (between.len() as u64) < last.version.0 {
             return Ok(true);
         }

@@ -4,8 +4,9 @@ use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder, RefreshRoute};
+use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder, RefreshRoute, Wait};
 use hollowcast::internal::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
+use hollowcast::internal::loader::{Chain, VersionLoader};
 use hollowcast::internal::segment::Segment;
 use hollowcast::producer::{CycleOptions, Deltas};
 use hollowcast::rollout::{Controller, Staging};
@@ -65,6 +66,49 @@ fn on_host(fixture: &Fixture) -> ConsumerBuilder {
 
 fn with_canary() -> CycleOptions {
     CycleOptions { staging: Staging::Plan("canary:9h,100%".parse().unwrap()), ..CycleOptions::default() }
+}
+
+/// The job may have followed the deletion before the history was deleted, and then has the record in a dead row.
+#[tokio::test(start_paused = true)]
+async fn a_short_job_purges_during_its_start_semantics_14() {
+    for follows_deletion in [false, true] {
+        let fixture = Fixture::new();
+        let job = async || on_host(&fixture).wait(Wait::Forever).start().await.unwrap().leave().await;
+        let mut producer = with_marked_city(fixture.producer().await).await;
+        job().await;
+        delete_marked_city(&mut producer).await;
+        if follows_deletion {
+            job().await;
+        }
+        delete_history(&fixture).await;
+        assert!(is_on_host(&fixture));
+        job().await;
+        assert!(!is_on_host(&fixture), "{follows_deletion}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_command_purges_once_for_each_floor_semantics_14() {
+    let fixture = Fixture::new();
+    let load = async |version| {
+        let loader = VersionLoader::open(&fixture.dataset(), &fixture.mapped()).unwrap();
+        let entry = newest_entry(&fixture.dataset()).await;
+        loader.load(&Chain::at(&fixture.dataset(), entry), version, None).await.unwrap();
+    };
+    let mut producer = with_marked_city(fixture.producer().await).await;
+    load(None).await;
+    delete_marked_city(&mut producer).await;
+    delete_history(&fixture).await;
+    assert!(is_on_host(&fixture));
+    load(None).await;
+    assert!(!is_on_host(&fixture));
+
+    // No record names the files of an older version, so another purge would evict them.
+    published(producer.incremental(|writer| upsert(writer, &[(MARKED, MARK)])).await);
+    delete_marked_city(&mut producer).await;
+    load(Some(Version(3))).await;
+    load(Some(Version(2))).await;
+    assert!(is_on_host(&fixture));
 }
 
 /// No process maps the files of the stopped consumer, and its version is the oldest one that is kept.
