@@ -64,7 +64,7 @@ pub mod prelude {
     pub use crate::store::objects::DatasetObjects;
     pub use crate::store::trust::DatasetTrust;
     pub use crate::store::web::{WebDataset, WebStore};
-    pub use crate::tools::history::{ChangesGap, OpenHistoryBeside};
+    pub use crate::tools::history::OpenHistoryBeside;
 }
 
 /// What the code of the derive uses.
@@ -171,10 +171,10 @@ pub mod loader {
 
 pub mod log {
     pub use crate::log::{
-        AddSnapshot, Bases, Claim, Commit, Decide, Decision, EntryKind, FailureCause, Hold, HoldHistory,
-        HoldReason, Log, LogEntry, LogError, Lookback, ManifestReference, Operation, Pin, Place,
-        PublishFailure, PublishOutcome, Refusal, Release, Rollout, RolloutError, RolloutState, SetPolicy,
-        SnapshotReference, Staging, StartRollout, StoredEntry, Tail, TailObject, Target, Unpin, last_entries,
+        AddSnapshot, Claim, Commit, Decide, Decision, EntryKind, FailureCause, Hold, HoldHistory, HoldReason,
+        Log, LogEntry, LogError, Lookback, ManifestReference, Operation, Pin, Place, PublishFailure,
+        PublishOutcome, Refusal, Release, Rollout, RolloutError, RolloutState, SetPolicy, SnapshotReference,
+        Staging, StartRollout, StoredEntry, Tail, TailObject, Target, Unpin, last_entries,
     };
 
     pub mod liveness {
@@ -208,7 +208,7 @@ pub mod reload {
 
 pub mod retention {
     pub use crate::retention::backlog::Backlog;
-    pub use crate::retention::limit::ShortHistory;
+    pub use crate::retention::choice::{RetentionChoice, awaits_period};
 }
 
 pub mod rules {

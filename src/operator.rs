@@ -29,8 +29,8 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::{Nonce, Version};
 use crate::loader::{Chain, VersionName};
 use crate::log::{
-    Announcer, Decide, Decision, IfLoadable, Log, LogError, Operation, Pin, Plan, Release, RolloutError,
-    RolloutState, SetPolicy, Staging, StartRollout, Unpin, parse_ring,
+    Announcer, Decide, Decision, Log, LogError, Operation, Pin, Plan, Release, RolloutError, RolloutState,
+    SetPolicy, Staging, StartRollout, Unpin, WithBase, parse_ring,
 };
 pub use crate::log::{EntryKind, Hold, HoldReason, LogEntry, ManifestReference, SnapshotReference, Target};
 use crate::store::Dataset;
@@ -124,7 +124,7 @@ impl Operator {
     /// finds the number of `previous` or of a time.
     ///
     /// # Errors
-    /// `NotFound` if the dataset or the version does not exist, or if the version is no longer kept or loadable.
+    /// `NotFound` if the dataset or the version does not exist, or if the version is no longer kept.
     pub async fn pin(&mut self, ring: &str, version: Version, why: &str) -> Result<OperatorOutcome> {
         self.add_pin(ring, version, why, false).await
     }
@@ -264,11 +264,14 @@ impl Operator {
         let decide = Decide { is_by_person: true, ..Decide::on(&seen, decision, self.log.writer(), why)? };
         // The log keeps the way back only while the rollout is active.
         let done = seen.rollout.as_ref().filter(|rollout| rollout.state == RolloutState::Done);
-        let Some(before) = done.map(|rollout| rollout.before).filter(|_| decision == Decision::Back) else {
+        let Some(before) = done
+            .map(|rollout| rollout.before)
+            .filter(|before| decision == Decision::Back && before.version >= seen.floor)
+        else {
             return self.append(&decide).await;
         };
-        let bases = Chain::at(self.log.dataset(), seen).bases_of(before).await?;
-        self.append(&IfLoadable { operation: &decide, bases }).await
+        let base = Chain::at(self.log.dataset(), seen).base_of(before).await?;
+        self.append(&WithBase { operation: &decide, version: before.version, base }).await
     }
 
     async fn add_pin(
@@ -287,12 +290,13 @@ impl Operator {
             why: why.to_owned(),
             yields,
         };
+        let base = chain.base_of(pin.manifest).await?;
         // Missing objects must not block an undo, because running consumers may still reach the version.
         if !yields && chain.entry().target(&pin.ring).manifest != Some(pin.manifest) {
-            chain.warn_unless_stored(pin.manifest).await?;
+            let entry = chain.entry().with_base(version, base);
+            Chain::at(self.log.dataset(), entry).warn_unless_stored(pin.manifest).await?;
         }
-        let bases = chain.bases_of(pin.manifest).await?;
-        let outcome = self.append(&IfLoadable { operation: &pin, bases }).await?;
+        let outcome = self.append(&WithBase { operation: &pin, version, base }).await?;
         if outcome.entry.target(&pin.ring).manifest == Some(pin.manifest) {
             self.warn_if_taken_back(&chain, version).await;
         }

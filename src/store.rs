@@ -18,6 +18,7 @@
 //!        mirror/source                                   plain overwrite
 //!        mirror/tail                                     plain overwrite
 //!        omitted/columns                                 plain overwrite
+//!        retention/policy                                plain overwrite
 //!        probe/<attempt>                                 created and deleted by the test of a store
 //! ```
 //!

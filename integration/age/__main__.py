@@ -65,22 +65,14 @@ async def loads(site: Site, url: str, version: int) -> bool:
 
 
 async def check_history(site: Site, count: int, pinned: int | None) -> bool:
-    """Loads random versions without a mark, every other one from the mirror. Marks belong just above the pin."""
+    """Loads random versions, every other one from the mirror."""
     listed = await site.run("versions", SOURCE)
     assert isinstance(listed, list), listed
-    marked = sorted(row["version"] for row in listed if not row["loadable"])
-    others = [row["version"] for row in listed if row["loadable"]]
-    chosen = random.Random(site.version).sample(others, min(count, len(others)))
+    chosen = random.Random(site.version).sample([row["version"] for row in listed], min(count, len(listed)))
     chosen += [pinned] if pinned else []
     loaded = [await loads(site, (SOURCE, MIRROR)[place % 2], version) for place, version in enumerate(chosen)]
-    print(f"{len(listed)} versions are kept, {len(marked)} are marked; a new host loads {sum(loaded)} of {len(loaded)}")
-    if not marked:
-        return all(loaded)
-    is_one_gap = pinned is not None and marked[0] - pinned <= 258 and marked[-1] - marked[0] == len(marked) - 1
-    is_refused = "is not loadable" in await site.run("pin", SOURCE, str(marked[-1]), "--ring=trial")
-    verdict = "holds" if is_one_gap and is_refused else "FAILS"
-    print(f"versions {marked[0]} to {marked[-1]} are one gap above the pin, and cannot be pinned: {verdict}")
-    return all(loaded) and is_one_gap and is_refused
+    print(f"{len(listed)} versions are kept; a new host loads {sum(loaded)} of {len(loaded)}")
+    return all(loaded)
 
 
 async def trial(options: argparse.Namespace, folder: Path, stack: ExitStack) -> bool:
@@ -98,7 +90,7 @@ async def trial(options: argparse.Namespace, folder: Path, stack: ExitStack) -> 
     pinned = await measure(site, processes, total * 85 // 100, window)
     results = [compare(young, pinned, unpinned_versions=0), await check_history(site, options.loads, pin["target"])]
 
-    unpin = await site.run("unpin", SOURCE, "--ring=legacy")
+    unpin = await site.run("unpin", SOURCE, "latest", "--ring=legacy")
     assert isinstance(unpin, dict), unpin
     # What the pin has kept is deleted once, which is not the work for a version.
     await publish_until(site, processes, total - window)

@@ -1,7 +1,7 @@
 //! The kept versions of a dataset.
 
 mod adopted;
-mod gaps;
+mod bases;
 mod held;
 mod named;
 mod pages;

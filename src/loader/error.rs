@@ -26,8 +26,8 @@ pub enum LoadError {
     },
     /// Neither deltas nor a snapshot lead to the version.
     #[error(
-        "no route leads to version {version}: the log names neither deltas nor a snapshot that lead to it; choose a \
-         version that `hollowcast versions` does not mark as not loadable"
+        "no route leads to version {version}: the log names neither deltas nor a snapshot that lead to it; over HTTP, \
+         read old versions from the bucket instead; otherwise `hollowcast verify` lists the damage"
     )]
     NoRoute {
         /// The version.

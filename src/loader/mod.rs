@@ -404,7 +404,11 @@ impl VersionLoader {
         };
         let version = version.filter(|_| current.as_ref().is_some_and(is_related));
         let mut failed = FailedRoutes::default();
-        let routes = plan(version, newer.as_deref(), &manifest, &entry.snapshots, entry.floor);
+        let mut snapshots = entry.snapshots.clone();
+        if plan(version, newer.as_deref(), &manifest, &snapshots, entry.floor).next().is_none() {
+            snapshots.extend(Chain::at(&self.dataset, entry.clone()).dropped_base(target.version).await?);
+        }
+        let routes = plan(version, newer.as_deref(), &manifest, &snapshots, entry.floor);
         for route in self.for_the_disk(routes, current, &manifest) {
             if !failed.may_fit(&route) {
                 continue;

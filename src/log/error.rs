@@ -133,18 +133,6 @@ pub enum LogError {
         /// The newest version.
         latest: Version,
     },
-    /// The version is kept, but the log no longer names a snapshot that leads to it.
-    #[error(
-        "version {version} is not loadable: the log has room for {} snapshots, and dropped the one for this version while \
-         an older version was pinned; the next loadable version is {next}, and `hollowcast versions` marks the others",
-        super::LogEntry::SNAPSHOTS
-    )]
-    InGap {
-        /// The requested version.
-        version: Version,
-        /// The first later version with a snapshot.
-        next: Version,
-    },
     /// The ring has no target of its own.
     #[error("ring \"{ring}\" has no target of its own in log entry {sequence}; check its name")]
     NoRing {
@@ -336,9 +324,7 @@ impl Classify for LogError {
         match self {
             Self::Store(error) => error.kind(),
             Self::Trust(error) => error.kind(),
-            Self::NoDataset | Self::NoVersion { .. } | Self::InGap { .. } | Self::NoRing { .. } => {
-                ErrorKind::NotFound
-            }
+            Self::NoDataset | Self::NoVersion { .. } | Self::NoRing { .. } => ErrorKind::NotFound,
             Self::Malformed { .. } | Self::Marker { .. } => ErrorKind::Corrupt,
             Self::Rollout(RolloutError::NoPlan)
             | Self::Mirror { .. }

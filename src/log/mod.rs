@@ -80,13 +80,11 @@ pub use error::{LogError, RolloutError};
 pub use guard::Signed;
 pub use lookback::Lookback;
 pub(crate) use marker::{Marker, Role};
-pub use operations::Bases;
-pub(crate) use operations::IfLoadable;
-pub(crate) use operations::RaiseFloor;
 pub use operations::{
     AddSnapshot, Claim, Commit, Decide, Decision, HoldHistory, Operation, Pin, Release, SetPolicy,
     StartRollout, Unpin,
 };
+pub(crate) use operations::{RaiseFloor, WithBase};
 pub(crate) use ownership::Ownership;
 pub use plan::{Plan, Stage, Staging};
 pub use publish_outcome::{FailureCause, PublishFailure, PublishOutcome};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use super::entry::LogEntry;
+use super::entry::{LogEntry, StoredEntry};
 use super::signature::verify;
 use crate::error::Result;
 use crate::identifiers::Sequence;
@@ -149,6 +149,18 @@ impl LogSearch {
             verify(bytes, number, &trusted, &self.dataset.keys)?;
         }
         Ok(Some(Arc::new(entry)))
+    }
+
+    /// Makes the digests of an entry that a search has found known, if there is a trust file.
+    ///
+    /// # Errors
+    /// `Untrusted` if the trust file does not vouch for the entry.
+    pub(crate) async fn vouch_for(&self, entry: &LogEntry) -> Result<()> {
+        if self.dataset.digests().is_some() {
+            let bytes = self.dataset.get(&entry.name(), LogEntry::LIMIT).await?;
+            StoredEntry::believe(bytes, entry.sequence, &self.dataset)?;
+        }
+        Ok(())
     }
 
     async fn list(&mut self) -> Result<&mut BTreeSet<u64>> {

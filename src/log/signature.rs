@@ -11,6 +11,7 @@ use super::error::LogError;
 use crate::digest::{annex_of, find_pair, with_annex};
 use crate::identifiers::{ContentHash, Sequence, Version};
 use crate::keys::{Keys, PublicKey, TrustError, Trusted};
+use crate::store::Dataset;
 
 /// Comes before the signed bytes, so that no signature of something else passes for that of an entry.
 const CONTEXT: &[u8] = b"hollowcast log entry 1\0";
@@ -123,6 +124,20 @@ pub(crate) fn verify(
     })?;
     check_dataset(&stored.entry, trusted)?;
     Ok(stored)
+}
+
+impl StoredEntry {
+    /// Decodes an entry of `dataset` that need not be the tail. With a trust file, it is verified, and its digests become known.
+    pub(crate) fn believe(bytes: Bytes, sequence: Sequence, dataset: &Dataset) -> Result<Self, LogError> {
+        let Some(trusted) = dataset.keys.trusted(dataset.name())? else {
+            return LogEntry::decode(bytes, sequence);
+        };
+        let stored = verify(bytes, sequence, &trusted, &dataset.keys)?;
+        if let Some(annex) = Annex::of(&stored.bytes) {
+            annex.learn(&stored.entry, &dataset.keys);
+        }
+        Ok(stored)
+    }
 }
 
 fn check_signature(bytes: &Bytes, entry: Sequence, trusted: &Trusted, keys: &Keys) -> Result<(), TrustError> {

@@ -1,13 +1,14 @@
 //! Writes the log of a mirror. Only its tail counts for readers, so the entries below it may come later.
 
+use std::collections::BTreeSet;
+
 use futures::FutureExt;
 use futures::future::try_join_all;
 
 use super::source::Source;
-use super::versions::delete;
+use super::versions::{Copied, copy_dropped_snapshot, delete};
 use crate::error::Result;
 use crate::identifiers::Sequence;
-use crate::log::signature::verify;
 use crate::log::{LogEntry, StoredEntry, TailObject, numbers_after};
 use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectName, REQUESTS};
@@ -43,8 +44,14 @@ pub(super) async fn delete_between(to: &Dataset, first: Sequence, last: Sequence
     delete(to, between.map(ObjectName::LogEntry).collect()).await
 }
 
-/// Copies the entries of kept versions below the tail, for people, repairs and `verify`. The mirror has those up to `held`, if that is known.
-pub(super) async fn fill_in(source: &Source, to: &Dataset, held: Option<Sequence>) -> Result<()> {
+/// Copies the entries of kept versions below the tail, for old versions, people, repairs and `verify`. The mirror has those up to `held`, if that is
+/// known. Adds the snapshots that only they name to `copied`.
+pub(super) async fn fill_in(
+    source: &Source,
+    to: &Dataset,
+    held: Option<Sequence>,
+    copied: &mut Copied,
+) -> Result<()> {
     let tail = source.tail.entry.sequence;
     let missing: Vec<Sequence> = match held.filter(|held| tail.0 - held.0 <= LogEntry::RECENT as u64) {
         Some(held) => (held.0 + 1..tail.0).map(Sequence).collect(),
@@ -54,27 +61,38 @@ pub(super) async fn fill_in(source: &Source, to: &Dataset, held: Option<Sequence
             all.difference(&present).copied().filter(|number| *number < tail).collect()
         }
     };
+    let floor = source.tail.entry.floor;
+    let mut has_snapshot: BTreeSet<_> =
+        source.tail.entry.snapshots.iter().map(|snapshot| snapshot.version).collect();
     for batch in missing.rchunks(REQUESTS) {
-        let copies: Vec<_> = batch.iter().map(|number| copy(source, to, *number).boxed()).collect();
-        if try_join_all(copies).await?.iter().all(|is_old| *is_old) {
+        let reads: Vec<_> = batch.iter().map(|number| read(&source.dataset, *number).boxed()).collect();
+        let entries = try_join_all(reads).await?.into_iter().flatten();
+        let (old, kept): (Vec<_>, Vec<_>) = entries.partition(|stored| stored.entry.latest_version() < floor);
+        // The newest snapshot of an entry leads to its version. It comes first, because a copied entry is not read again.
+        for snapshot in kept.iter().rev().filter_map(|stored| stored.entry.snapshots.last()) {
+            if snapshot.version > floor && has_snapshot.insert(snapshot.version) {
+                copy_dropped_snapshot(&source.dataset, to, snapshot, copied).await?;
+            }
+        }
+        let create = |stored: StoredEntry| async move {
+            to.create_mirrored(&to.path(&stored.entry.name()), stored.bytes).await
+        };
+        let creates: Vec<_> = kept.into_iter().map(|stored| create(stored).boxed()).collect();
+        try_join_all(creates).await?;
+        if old.len() == batch.len() {
             break;
         }
     }
     Ok(())
 }
 
-/// Copies an entry, unless it is gone, damaged, not trusted or below the floor. Returns whether it is below the floor.
-async fn copy(source: &Source, to: &Dataset, number: Sequence) -> Result<bool> {
-    let (from, name) = (&source.dataset, ObjectName::LogEntry(number));
-    let Some(bytes) = from.find_unless_too_large(&name, LogEntry::LIMIT).await? else { return Ok(false) };
-    let stored = match from.keys.trusted(from.name())? {
-        Some(trusted) => verify(bytes, number, &trusted, &from.keys),
-        None => LogEntry::decode(bytes, number),
-    };
-    let Ok(stored) = stored else { return Ok(false) };
-    let is_old = stored.entry.latest_version() < source.tail.entry.floor;
-    if !is_old {
-        to.create_mirrored(&to.path(&name), stored.bytes).await?;
+/// Reads an entry, unless it is gone, damaged or not trusted.
+async fn read(from: &Dataset, number: Sequence) -> Result<Option<StoredEntry>> {
+    let bytes = from.find_unless_too_large(&ObjectName::LogEntry(number), LogEntry::LIMIT).await?;
+    match bytes.map(|bytes| StoredEntry::believe(bytes, number, from)) {
+        Some(Ok(stored)) => Ok(Some(stored)),
+        // The trust file itself must be readable.
+        Some(Err(_)) => Ok(from.keys.trusted(from.name()).map(|_| None)?),
+        None => Ok(None),
     }
-    Ok(is_old)
 }

@@ -55,6 +55,8 @@ const LONGEST_SKIP: u64 = 1 << 31;
 const CONFIRMATION: Duration = Duration::from_secs(10);
 /// The longest pause after damage. Each try may download a snapshot.
 const AFTER_DAMAGE: Duration = Duration::from_secs(60);
+/// The time between two copies of the retention policy, whose changes the log does not show.
+const POLICY_INTERVAL: Duration = Duration::from_secs(600);
 
 /// Copies a dataset to another store.
 pub struct Mirror {
@@ -73,6 +75,8 @@ pub struct Mirror {
     announced: Sequence,
     completed: Option<Completed>,
     reports: ReportSweeper,
+    /// When the retention policy is copied next, on the monotonic clock.
+    policy_due_at: Duration,
     backoff: Backoff,
     /// The time to wait after a failure.
     pause: Option<Duration>,
@@ -136,6 +140,7 @@ impl Mirror {
             announced: Sequence(0),
             completed: None,
             reports: ReportSweeper::default(),
+            policy_due_at: Duration::ZERO,
             backoff: Backoff::new(Duration::from_secs(1), AFTER_DAMAGE),
             pause: None,
             to,
@@ -179,7 +184,7 @@ impl Mirror {
     /// `Fenced` if the mirror was promoted; `Invalid` if it is a dataset of its own; a [refusal](is_refusal) of the source; any error of a store.
     pub fn copy(&mut self) -> BoxFuture<'_, Result<MirrorReport>> {
         async move {
-            let mut result = Ok(None);
+            let (mut result, copies_policy) = (Ok(None), self.is_policy_due());
             for _ in 0..ROUNDS {
                 result = self.round().await;
                 if !matches!(result, Ok(None)) {
@@ -195,6 +200,9 @@ impl Mirror {
             if let Ok(report) = &result {
                 self.accepts_replaced = false;
                 self.backoff.reset();
+                if copies_policy {
+                    self.policy_due_at = self.from.environment().clock.monotonic() + POLICY_INTERVAL;
+                }
                 self.warn_of_unfit_store().await;
                 self.reports.sweep_if_due(&self.to, &report.entry).await;
             }
@@ -217,6 +225,10 @@ impl Mirror {
         });
         self.announced =
             watcher.get_mut().next().await.map_or(Sequence(0), |announcement| announcement.sequence);
+    }
+
+    fn is_policy_due(&self) -> bool {
+        self.from.environment().clock.monotonic() >= self.policy_due_at
     }
 
     /// Returns `None` if it must begin again.

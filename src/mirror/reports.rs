@@ -25,10 +25,8 @@ impl ReportSweeper {
     /// A failure is only logged: the right to delete reports may belong to consumers alone.
     pub(super) async fn sweep_if_due(&mut self, mirror: &Dataset, tail: &LogEntry) {
         let now = mirror.environment().clock.monotonic();
-        let is_due = self.last.is_none_or(|(at, floor)| {
-            // A log at its capacity raises the floor with each snapshot.
-            now.saturating_sub(at) >= INTERVAL || (floor < tail.floor && !tail.is_at_capacity())
-        });
+        let is_due =
+            self.last.is_none_or(|(at, floor)| now.saturating_sub(at) >= INTERVAL || floor < tail.floor);
         if !is_due {
             return;
         }

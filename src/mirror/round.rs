@@ -12,6 +12,7 @@ use crate::identifiers::{Sequence, Version};
 use crate::log::signature::Annex;
 use crate::log::{LogEntry, Marker, Role, StoredEntry, TailObject};
 use crate::omitted::{self, Omissions};
+use crate::retention::stored::StoredPolicy;
 use crate::rules;
 use crate::store::dataset::DatasetInternals;
 use crate::store::objects::DatasetObjects;
@@ -45,7 +46,7 @@ impl Round<'_> {
         let known = continued.map_or(Version::NONE, LogEntry::latest_version);
         let forgiven = if mirror.accepts_replaced { tail.entry.latest_version() } else { known };
         let objects = held.map_or(Held::Listed, Held::Entry);
-        let copied = versions::copy(source, to, objects, forgiven, &*mirror.progress).await?;
+        let mut copied = versions::copy(source, to, objects, forgiven, &*mirror.progress).await?;
         let new_log = is_unfinished || relation != Relation::Continues;
         let revisions = match is_changed || held.is_none() {
             true => {
@@ -61,13 +62,18 @@ impl Round<'_> {
         if let Err(error) = self.write_omissions(copied.omissions.as_ref(), held.is_none()).await {
             tracing::warn!(%error, "the list of omitted columns is not copied");
         }
+        if mirror.is_policy_due()
+            && let Err(error) = StoredPolicy::copy(&source.dataset, to, tail.entry.dataset).await
+        {
+            tracing::warn!(%error, "the retention policy is not copied");
+        }
         if is_changed && !self.write_tail().await? {
             return Ok(None);
         }
         if is_unfinished || matches!(relation, Relation::Replaced(_)) {
             entries::delete_between(to, Sequence(0), tail.entry.sequence).await?;
         }
-        entries::fill_in(source, to, held.map(|own| own.sequence)).await?;
+        entries::fill_in(source, to, held.map(|own| own.sequence), &mut copied).await?;
 
         // A promotion that begins after this check finds the new tail, and so needs nothing below its floor.
         let deletes = held.is_none_or(|own| own.floor < tail.entry.floor);

@@ -9,8 +9,7 @@ use super::ROUNDS;
 use super::error::MirrorError;
 use crate::error::{Error, Result};
 use crate::loader::{Chain, try_cold_start};
-use crate::log::signature::{Annex, verify};
-use crate::log::{LogEntry, Marker, Role, TailObject};
+use crate::log::{LogEntry, Marker, Role, StoredEntry, TailObject};
 use crate::store::Dataset;
 use crate::store::web::WebDataset;
 
@@ -129,15 +128,6 @@ impl MirrorStatus {
 async fn read_tail_object(dataset: &Dataset) -> Result<(SystemTime, LogEntry)> {
     let object = TailObject::find(dataset).await?.as_ref().and_then(TailObject::decode);
     let object = object.ok_or_else(|| MirrorError::TailObject(dataset.to_string()))?;
-    let stored = match dataset.keys.trusted(dataset.name())? {
-        Some(trusted) => {
-            let stored = verify(object.entry, object.sequence, &trusted, &dataset.keys)?;
-            if let Some(annex) = Annex::of(&stored.bytes) {
-                annex.learn(&stored.entry, &dataset.keys);
-            }
-            stored
-        }
-        None => LogEntry::decode(object.entry, object.sequence)?,
-    };
+    let stored = StoredEntry::believe(object.entry, object.sequence, dataset)?;
     Ok((object.confirmed_at, stored.entry))
 }

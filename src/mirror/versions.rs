@@ -12,7 +12,7 @@ use crate::identifiers::Version;
 use crate::keys::Keys;
 use crate::loader::transfer::{TransferOptions, copy_blob, fetch_stored_manifest};
 use crate::loader::{Chain, LoadError};
-use crate::log::LogEntry;
+use crate::log::{LogEntry, SnapshotReference};
 use crate::omitted::Omissions;
 use crate::progress::{Progress, Stage, Unit};
 use crate::retention::obsolete::{attempt_of, obsolete_entries};
@@ -93,6 +93,22 @@ pub(super) async fn copy(
         copied.bytes += bytes;
     }
     Ok(copied)
+}
+
+/// Copies a snapshot that the tail no longer names, unless the mirror has it. No ring needs it, so the source may lack it.
+pub(super) async fn copy_dropped_snapshot(
+    from: &Dataset,
+    to: &Dataset,
+    snapshot: &SnapshotReference,
+    copied: &mut Copied,
+) -> Result<()> {
+    let is_unsigned = from.digests().is_some_and(|known| known.get(snapshot.hash).is_none());
+    if !is_unsigned && !to.length(&snapshot.name()).await.is_ok_and(|length| length == snapshot.bytes) {
+        let (bytes, _) = copy_one(from, to, Object::Blob(snapshot.blob()), true, &()).await?;
+        copied.objects += u64::from(bytes > 0);
+        copied.bytes += bytes;
+    }
+    Ok(())
 }
 
 /// Lists the objects of the tail, without those of a held entry. With a trust file, they begin with the first signed version.

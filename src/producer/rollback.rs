@@ -32,7 +32,7 @@ impl Producer {
     /// taken back is published too, with a warning in the program's log.
     ///
     /// # Errors
-    /// `NotFound` if the version does not exist or is no longer kept or loadable; otherwise as [`Producer::cycle`].
+    /// `NotFound` if the version does not exist or is no longer kept; otherwise as [`Producer::cycle`].
     pub async fn rollback(&mut self, version: Version) -> Result<CycleOutcome> {
         self.rollback_with(version, CycleOptions::default()).await
     }
@@ -62,7 +62,6 @@ impl Producer {
         self.refresh().await?;
         self.recheck_before_cycle(true).await?;
         let chain = Chain::at(self.log.dataset(), (*self.entry).clone());
-        chain.ensure_loadable(version).await?;
         let old = self.loader.load(&chain, Some(version), self.newest.loaded().as_ref()).await?;
         // Whoever has pinned consumers at the version was warned then.
         if self.entry.target("").version() != version
@@ -89,7 +88,6 @@ impl Standby {
     ) -> Result<(Newest, Loaded)> {
         ensure_storable("the message", &options.message)?;
         let chain = Chain::read(self.log.tail()).await?;
-        chain.ensure_loadable(version).await?;
         let newest = newest::read(&self.settings, loader, None, self.log.tail()).await?;
         let old = loader.load(&chain, Some(version), newest.loaded().as_ref()).await?;
         Ok((newest, old))

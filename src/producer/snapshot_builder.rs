@@ -146,8 +146,9 @@ impl SnapshotBuilder {
             attempt,
             hash: stored.hash,
             bytes: stored.length,
-            // Versions without a delta were published with a snapshot.
-            begins: replaces.is_some_and(|deleted| deleted.begins),
+            // Versions without a delta were published with a snapshot, which the log may have dropped since.
+            begins: replaces.is_some_and(|deleted| deleted.begins)
+                || loaded.manifest.as_ref().is_some_and(|manifest| manifest.is_break()),
         };
         let appended = self.log.append(&AddSnapshot { dataset, snapshot, replaces }).await?;
         let outcome = match appended.entry {

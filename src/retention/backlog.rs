@@ -4,7 +4,8 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 
 use super::RetentionPolicy;
-use super::obsolete::attempt_of;
+use super::choice::RetentionChoice;
+use super::stored::StoredPolicy;
 use crate::error::Result;
 use crate::identifiers::{Sequence, Version};
 use crate::log::{LogEntry, RaiseFloor};
@@ -16,7 +17,7 @@ const FEWEST_VERSIONS: u64 = 32;
 /// The most entries that are read to find one of a given version.
 const GUESSES: usize = 3;
 
-/// What retention with the default policy would delete, at least.
+/// What retention with the stored policy or the default would delete, at least.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Backlog {
     /// The number of versions that it would delete.
@@ -28,43 +29,27 @@ pub struct Backlog {
 impl Backlog {
     /// Returns the backlog if it is a quarter of the stored versions or more, and retention does not seem to run.
     ///
-    /// Costs no request for a short history, and mostly one or two for a long one. Signatures are not checked.
+    /// Costs no request for a short history, and mostly one to three for a long one. Signatures are not checked.
     ///
     /// # Errors
     /// Any error of the store.
     #[must_use]
     pub fn find<'a>(dataset: &'a Dataset, tail: &'a LogEntry) -> BoxFuture<'a, Result<Option<Self>>> {
         async move {
-            // At its capacity, the log raises the floor by itself, and leaves the objects to retention.
-            if tail.is_at_capacity()
-                && let Some(backlog) = Self::below_floor(dataset, tail).await?
-            {
-                return Ok(Some(backlog));
+            let default = RetentionPolicy::default();
+            let Some(backlog) = Self::by_age(dataset, tail, &default).await? else { return Ok(None) };
+            if has_raised_floor_lately(dataset, tail).await? {
+                return Ok(None);
             }
-            let Some(backlog) = Self::by_age(dataset, tail).await? else { return Ok(None) };
-            Ok((tail.is_at_capacity() || !has_raised_floor_lately(dataset, tail).await?).then_some(backlog))
+            let policy = RetentionChoice::default().policy(StoredPolicy::read(dataset, tail.dataset).await?);
+            if policy == default { Ok(Some(backlog)) } else { Self::by_age(dataset, tail, &policy).await }
         }
         .boxed()
     }
 
-    /// Counts the stored versions below the floor. Hourly retention leaves a stream fewer of them than are kept.
-    async fn below_floor(dataset: &Dataset, tail: &LogEntry) -> Result<Option<Self>> {
-        let kept = kept_versions(tail);
-        if tail.floor.0 <= kept {
-            return Ok(None);
-        }
-        let [manifests, ..] = ObjectName::starts_of(Version::NONE);
-        let listed = dataset.list_until(&manifests).await?;
-        let oldest =
-            listed.iter().filter_map(|object| attempt_of(&object.name)).map(|(version, _)| version).min();
-        let deletable = oldest.map_or(0, |oldest| tail.floor.0.saturating_sub(oldest.0));
-        Ok((deletable >= kept).then_some(Self { deletable, stored: deletable.saturating_add(kept) }))
-    }
-
     /// Tells from one entry whether the oldest quarter of the versions has expired.
-    async fn by_age(dataset: &Dataset, tail: &LogEntry) -> Result<Option<Self>> {
-        let (policy, oldest, stored) =
-            (RetentionPolicy::default(), tail.oldest_version(), kept_versions(tail));
+    async fn by_age(dataset: &Dataset, tail: &LogEntry, policy: &RetentionPolicy) -> Result<Option<Self>> {
+        let (oldest, stored) = (tail.oldest_version(), kept_versions(tail));
         let much = (stored / 4).max(FEWEST_VERSIONS);
         let mut snapshots = tail.snapshots.iter().map(|snapshot| snapshot.version);
         let floor = snapshots.find(|version| version.0.saturating_sub(oldest.0) >= much);
@@ -82,7 +67,7 @@ fn kept_versions(tail: &LogEntry) -> u64 {
     tail.latest_version().next().0.saturating_sub(tail.oldest_version().0)
 }
 
-/// Tells whether the floor has risen during the newer half of the history. Retention then runs with a longer `max_age`.
+/// Tells whether the floor has risen during the newer half of the history. Retention then runs.
 async fn has_raised_floor_lately(dataset: &Dataset, tail: &LogEntry) -> Result<bool> {
     if tail.floor.is_none() {
         return Ok(false);

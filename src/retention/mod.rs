@@ -17,32 +17,35 @@
 
 mod age;
 pub(crate) mod backlog;
+pub(crate) mod choice;
 pub(crate) mod internals;
-pub(crate) mod limit;
 pub(crate) mod obsolete;
 mod policy;
 pub(crate) mod remnants;
 pub(crate) mod scope;
+pub(crate) mod stored;
 
 use futures::{StreamExt, TryStreamExt, stream};
 
-pub(crate) use limit::ShortHistory;
 pub use policy::RetentionPolicy;
 
-use crate::error::Result;
+use crate::error::{ErrorKind, Result};
 use crate::fleet::Fleet;
 use crate::identifiers::Version;
 use crate::loader::Chain;
-use crate::log::{Log, LogEntry, LogError, RaiseFloor, Refusal};
+use crate::log::{Log, LogEntry, LogError, RaiseFloor, Refusal, SnapshotReference, WithBase};
 use crate::progress::{Progress, Stage, Unit};
 use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ListedObject, ObjectName, REQUESTS};
+use choice::{RetentionChoice, no_period};
+use internals::RetentionInternals;
 use scope::Scope;
+use stored::StoredPolicy;
 
 /// Deletes old versions of a dataset.
 pub struct Retention {
     log: Log,
-    policy: RetentionPolicy,
+    choice: RetentionChoice,
     /// The tail for which the last run has deleted everything.
     cleaned: Option<Box<LogEntry>>,
 }
@@ -76,11 +79,23 @@ impl RetentionReport {
     }
 }
 
+/// What a run has decided for one tail.
+struct NewFloor {
+    raise: RaiseFloor,
+    /// The oldest version that the policy or a target needs, and a snapshot for it that the tail has dropped.
+    needed: Version,
+    base: Option<SnapshotReference>,
+    by_number: Version,
+    /// The policy to store, if it has changed.
+    to_store: Option<StoredPolicy>,
+    awaits_period: bool,
+}
+
 impl Retention {
     /// Creates a retention of `dataset`. The log names `writer` as its author.
     #[must_use]
     pub fn new(dataset: &Dataset, writer: impl Into<String>, policy: RetentionPolicy) -> Self {
-        Self { log: Log::new(dataset.clone(), writer), policy, cleaned: None }
+        Self::with_choice(dataset, writer, policy.into())
     }
 
     /// Sets the message that the log shows for the deletion of versions.
@@ -98,15 +113,18 @@ impl Retention {
     pub async fn plan(&self) -> Result<RetentionReport> {
         Chain::despite_retention(self.log.dataset(), |chain| async move {
             let tail = chain.entry();
-            let raise = self.new_floor(&chain).await?;
-            let after = LogEntry { floor: raise.allowed(tail), ..tail.clone() };
-            self.report(&raise, tail, &after).await
+            let new = self.new_floor(&chain).await?;
+            let with_base = tail.with_base(new.needed, new.base);
+            let after = LogEntry { floor: new.raise.allowed(&with_base), ..with_base };
+            self.report(&new, tail, &after).await
         })
         .await
     }
 
     /// Raises the floor as far as the policy, the targets and the snapshots allow. Then deletes everything below it and what failed publications
     /// left, the reports of consumers that are gone, and the deltas and notes that can have values of deleted versions.
+    ///
+    /// The dataset [remembers](RetentionPolicy) the policy.
     ///
     /// Keep the value between runs: a later run lists only the oldest and the newest versions.
     ///
@@ -119,7 +137,7 @@ impl Retention {
         let report = self.raise_and_delete(progress).await;
         self.log.dataset().fill_reserve();
         let report = report?;
-        if self.policy.keeps_no_history() {
+        if self.choice.is_erasure() {
             Box::pin(Refusal::erase_reasons(self.log.dataset())).await?;
         }
         // The right to delete reports may belong to consumers alone.
@@ -138,41 +156,66 @@ impl Retention {
             self.delete(&deleted, progress).await?;
             raised = self.raise_floor().await;
         }
-        let (mut report, tail) = raised?;
+        let (mut report, tail, unstored) = raised?;
         self.delete(&report.objects, progress).await?;
+        if let Some(policy) = unstored {
+            policy.write(self.log.dataset(), tail.dataset).await?;
+        }
         self.cleaned = Some(Box::new(tail));
         report.objects.append(&mut deleted);
         Ok(report)
     }
 
-    /// Returns the new tail, too.
-    async fn raise_floor(&self) -> Result<(RetentionReport, LogEntry)> {
-        let raised = Chain::despite_retention(self.log.dataset(), |chain| async move {
-            let raise = self.new_floor(&chain).await?;
-            let after = self.log.clone().append(&raise).await?.tail;
-            let report = self.report(&raise, chain.entry(), &after).await?;
-            Ok((report, after))
+    /// Returns the new tail, too, and the policy if it could not be stored yet: a full disk has room only after the deletion.
+    async fn raise_floor(&self) -> Result<(RetentionReport, LogEntry, Option<StoredPolicy>)> {
+        let dataset = self.log.dataset();
+        let raised = Chain::despite_retention(dataset, |chain| async move {
+            let new = self.new_floor(&chain).await?;
+            // Without a period, the append changes nothing, but still refuses a mirror and a writer without a key.
+            let keep_from = if new.awaits_period { Version::NONE } else { new.raise.keep_from };
+            let raise = RaiseFloor { keep_from, ..new.raise };
+            let operation = WithBase { operation: &raise, version: new.needed, base: new.base };
+            let after = self.log.clone().append(&operation).await?.tail;
+            let mut unstored = new.to_store;
+            if let Some(policy) = new.to_store
+                && policy.write(dataset, after.dataset).await.is_ok()
+            {
+                unstored = None;
+            }
+            if new.awaits_period {
+                return Err(no_period());
+            }
+            let report = self.report(&new, chain.entry(), &after).await?;
+            Ok((report, after, unstored))
         });
-        raised.await
+        Box::pin(raised).await
     }
 
-    async fn new_floor(&self, chain: &Chain) -> Result<RaiseFloor> {
-        let keep_from = self.policy.keep_from(self.log.dataset(), chain).await?;
-        Ok(RaiseFloor { dataset: chain.entry().dataset, keep_from })
+    async fn new_floor(&self, chain: &Chain) -> Result<NewFloor> {
+        let (dataset, tail) = (self.log.dataset(), chain.entry());
+        let stored = self.choice.read_stored(dataset, tail).await?;
+        let keep_from = self.choice.keep_from(dataset, chain, stored).await?;
+        let (raise, needed) =
+            (RaiseFloor { dataset: tail.dataset, keep_from }, keep_from.min(tail.oldest_needed()));
+        let base = nearer_base(chain, needed).await?;
+        let next = self.choice.to_store(stored, tail, raise.allowed(&tail.with_base(needed, base)));
+        Ok(NewFloor {
+            raise,
+            needed,
+            base,
+            by_number: self.choice.policy(stored).by_number(tail),
+            to_store: next.filter(|_| next != stored),
+            awaits_period: self.choice.is_unattended && next.is_some_and(|next| next.awaits_period),
+        })
     }
 
-    async fn report(
-        &self,
-        raise: &RaiseFloor,
-        before: &LogEntry,
-        after: &LogEntry,
-    ) -> Result<RetentionReport> {
+    async fn report(&self, new: &NewFloor, before: &LogEntry, after: &LogEntry) -> Result<RetentionReport> {
         Ok(RetentionReport {
             before: before.floor,
             floor: after.floor,
             target: after.oldest_needed(),
-            by_number: self.policy.by_number(before),
-            wanted: raise.keep_from.max(after.oldest_version()),
+            by_number: new.by_number,
+            wanted: new.raise.keep_from.max(after.oldest_version()),
             oldest: after.oldest_version(),
             latest: after.latest_version(),
             objects: obsolete::find(self.log.dataset(), after, Scope::after(self.cleaned.as_deref(), after))
@@ -199,5 +242,24 @@ impl Retention {
             progress.advance(bytes);
         }
         Ok(())
+    }
+}
+
+/// Returns a snapshot for the floor that the tail has dropped, if the tail may not lead to `version`.
+async fn nearer_base(chain: &Chain, version: Version) -> Result<Option<SnapshotReference>> {
+    let snapshots = &chain.entry().snapshots;
+    let ([.., below], [above, ..]) =
+        snapshots.split_at(snapshots.partition_point(|it| it.version <= version))
+    else {
+        return Ok(None);
+    };
+    let is_far = above.version.0 - below.version.0 > LogEntry::SNAPSHOT_REACH || above.begins;
+    if below.version == version || !is_far {
+        return Ok(None);
+    }
+    match chain.dropped_base(version).await {
+        // Its key was retired. The floor waits until it can rise to a version of a later key.
+        Err(error) if error.kind() == ErrorKind::Untrusted => Ok(None),
+        base => base,
     }
 }

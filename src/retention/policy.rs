@@ -12,6 +12,9 @@ use crate::store::Dataset;
 /// The versions that [`Retention`](super::Retention) keeps.
 ///
 /// A version is kept if its number or its age requires that, if it is the target of a ring, or if such a version is reached through it.
+///
+/// The dataset remembers each field that differs from its default, unless the policy keeps one version and no age. For a field that has its default,
+/// retention also keeps what the dataset remembers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RetentionPolicy {
     /// The number of versions to keep, counted back from the lowest target and including it; at least 1. Default: 64.
@@ -35,11 +38,6 @@ impl RetentionPolicy {
             return Ok(by_number);
         }
         oldest_within(dataset, chain, self.max_age, by_number).await
-    }
-
-    /// Tells whether only the current version is wanted, as for the erasure of a person.
-    pub(super) fn keeps_no_history(&self) -> bool {
-        self.versions <= 1 && self.max_age.is_zero()
     }
 
     /// Returns the oldest version that the number of versions requires.

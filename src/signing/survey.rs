@@ -55,7 +55,7 @@ impl Survey {
 
     /// Returns the oldest version with a snapshot from which on nothing is missing, or else the one after the newest. `links` begin with the newest.
     ///
-    /// A gap that thinning has left above a pin is no loss.
+    /// A snapshot that thinning has dropped from the entry is no loss.
     fn oldest_whole(&self, entry: &LogEntry, links: &[ManifestLink]) -> Version {
         let mut oldest = entry.latest_version().next();
         // Whether the store lacks a snapshot of the entry between `oldest` and the current version.

@@ -10,7 +10,7 @@ use crate::cache::Memory;
 use crate::error::Result;
 use crate::format::{Manifest, ManifestLink, UNFILLED};
 use crate::identifiers::{ContentHash, Version};
-use crate::loader::{Chain, KeyChange, LoadError, VersionLoader};
+use crate::loader::{Chain, KeyChange, VersionLoader};
 use crate::progress::{Progress, Stage, Unit};
 use crate::schema::{Schema, StructIndex, TypeFilter};
 use crate::state::packed::PackedRow;
@@ -132,7 +132,6 @@ impl History {
             record,
             manifests: Vec::new(),
             effects: None,
-            gap: None,
         })
     }
 
@@ -204,8 +203,7 @@ async fn is_newest(state: &State, loader: &VersionLoader, chain: &Chain) -> Resu
 /// The changes of a record, newest first.
 ///
 /// Each older version costs one request for a small part of its delta, and each change three more. A version without a delta is loaded as a whole. If
-/// retention deletes versions in the meantime, the history ends early. It also ends at a break whose
-/// previous version is not loadable.
+/// retention deletes versions in the meantime, the history ends early.
 pub struct Changes<'h> {
     history: &'h History,
     type_name: String,
@@ -218,7 +216,6 @@ pub struct Changes<'h> {
     manifests: Vec<Manifest>,
     /// The changes by the next deltas.
     effects: Option<BoxStream<'h, Result<DeltaEffect>>>,
-    gap: Option<Version>,
 }
 
 /// The change of a key from a version back to the one before.
@@ -238,13 +235,10 @@ impl<'h> Changes<'h> {
         while let [link, older @ ..] = self.links {
             self.links = older;
             let before = match older.first() {
-                Some(parent) => match self.record_before(link, parent).await {
-                    Err(error) if matches!(error.downcast_ref(), Some(LoadError::NoRoute { .. })) => {
-                        self.gap = Some(parent.version);
-                        None
-                    }
-                    before => self.history.unless_deleted(parent.version, before).await?,
-                },
+                Some(parent) => {
+                    let before = self.record_before(link, parent).await;
+                    self.history.unless_deleted(parent.version, before).await?
+                }
                 None => None,
             };
             let newer = match before {
@@ -316,19 +310,6 @@ impl<'h> Changes<'h> {
             false => self.record.message.clone(),
         };
         Ok(VersionRecord { schema, key: Some(key.clone()), message })
-    }
-}
-
-/// Methods of [`Changes`] that only Hollowcast's own crates use.
-pub trait ChangesGap {
-    /// Returns the newest version that was not searched, if the history has ended because it is not loadable.
-    #[must_use]
-    fn gap(&self) -> Option<Version>;
-}
-
-impl ChangesGap for Changes<'_> {
-    fn gap(&self) -> Option<Version> {
-        self.gap
     }
 }
 

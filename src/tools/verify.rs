@@ -4,6 +4,7 @@ mod damage;
 mod error;
 mod log;
 mod parts;
+mod snapshots;
 mod walk;
 
 use std::pin::pin;
@@ -16,12 +17,12 @@ pub use error::VerifyError;
 use walk::Walk;
 
 use crate::announce::Announcement;
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::Result;
 use crate::format::{Manifest, ManifestReference};
 use crate::identifiers::Version;
 use crate::loader::transfer::TransferOptions;
 use crate::loader::{Chain, VersionLoader};
-use crate::log::ring_label;
+use crate::log::LogEntry;
 use crate::progress::Progress;
 use crate::store::{Dataset, REQUESTS};
 
@@ -85,32 +86,16 @@ async fn verify_chain(
     let mut damage = Damage::default();
     let entries = log::verify(loader.dataset(), chain.entry(), announced, &mut damage).await?;
     let mut manifests = verify_manifests(&chain, &mut damage).await?;
+    let snapshots = snapshots::all(loader.dataset(), chain.entry(), &manifests).await?;
+    let entry = LogEntry { snapshots, ..chain.entry().clone() };
     // Older versions lead to the requested one.
     manifests.retain(|(_, manifest)| version.is_none_or(|version| manifest.version <= version));
-    let report = Walk::new(loader, chain.entry(), version, &mut damage).along(&manifests).await?;
+    let report = Walk::new(loader, &entry, version, &mut damage).along(&manifests).await?;
     damage.into_result()?;
-    if version.is_none() {
-        verify_targets(&chain).await?;
-    }
     if report.versions == 0 && version.is_some() {
         chain.find(version).await?;
     }
     Ok(VerificationReport { entries, ..report })
-}
-
-/// A gap is no damage, unless a ring is pinned to a version in it.
-async fn verify_targets(chain: &Chain) -> Result<()> {
-    for target in &chain.entry().targets {
-        let Some(manifest) = target.manifest else { continue };
-        if let Err(gap) = chain.bases_of(manifest).await?.check(chain.entry()) {
-            let ring = ring_label(&target.ring);
-            let problem = format!(
-                "new consumers of ring {ring} cannot start until it is pinned elsewhere or unpinned: {gap}"
-            );
-            return Err(Error::new(ErrorKind::Corrupt, problem));
-        }
-    }
-    Ok(())
 }
 
 /// Returns the manifests that can be read, oldest first. Checks that each one names the previous one as its parent.

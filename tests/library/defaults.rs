@@ -107,8 +107,10 @@ fn the_flags_of_the_page_exist() {
         }
     }
     assert!(checked > 8, "{checked} flags");
-    // `retain` has two defaults from the library.
-    assert_eq!(cli.matches("default_value_t = RetentionPolicy::default()").count(), 2);
+    let RetentionPolicy { versions, max_age } = RetentionPolicy::default();
+    for default in [versions.to_string(), humantime::format_duration(max_age).to_string()] {
+        assert!(cli.contains(&format!("[default: {default}, or as remembered]")), "{default}");
+    }
     assert!(PAGE.contains("| `warn` | | `--log`, `RUST_LOG` |") && cli.contains("unwrap_or(\"warn\")"));
     assert!(
         PAGE.contains("`--poll` (`watch`: 2 s)")

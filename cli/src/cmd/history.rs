@@ -3,7 +3,6 @@
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::escaped;
-use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Schema, TypeFilter};
 use hollowcast::tools::{HistoryEntry, HistoryOptions, RecordChange};
 use serde::Serialize;
@@ -71,16 +70,8 @@ impl History {
             show(entry, common.json)?;
             printed += 1;
         }
-        if let Some(gap) = changes.gap() {
-            message(format_args!(
-                "warning: the history ends at version {}, because version {gap} is not loadable; read older \
-                 versions that `hollowcast versions` does not mark with `hollowcast get --version`",
-                gap.next()
-            ));
-        }
         if printed == 0 {
-            let which = if changes.gap().is_some() { "searched" } else { "kept" };
-            message(format_args!("not found in any {which} version: {}", escaped(&self.key)));
+            message(format_args!("not found in any kept version: {}", escaped(&self.key)));
             return Ok(exit::NOT_FOUND);
         }
         Ok(exit::DONE)

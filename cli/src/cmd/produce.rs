@@ -133,12 +133,18 @@ fn without(table: &str) -> Usage {
 /// Says in words what a configuration does.
 fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> {
     let ProducerConfiguration { dataset, checks, retention, http, .. } = configuration;
-    let kept = match retention.every {
-        Some(_) => {
-            let age = humantime::format_duration(retention.max_age);
+    let kept = match (retention.every, retention.max_age) {
+        (Some(_), Some(age)) => {
+            let age = humantime::format_duration(age.into_inner());
             format!("the last {} versions, and all that are younger than {age}", retention.versions)
         }
-        None => "all versions".to_owned(),
+        (Some(_), None) => {
+            format!(
+                "the last {} versions, and those of the dataset's period or of 7 days",
+                retention.versions
+            )
+        }
+        (None, _) => "all versions".to_owned(),
     };
     let refused = refusals(&checks.usual, &checks.rules);
     let (dataset, rollout) = (without_secrets(dataset), configuration.rollout.summary());

@@ -4,9 +4,9 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::retention::RetentionChoice;
 use hollowcast::retention::{Retention, RetentionPolicy, RetentionReport};
 use hollowcast::{Dataset, Error, ErrorKind, Version};
-use hollowcast_runtime::status::short_history_text;
 use serde_json::{Value, json};
 
 use super::snapshot::snapshot_builder;
@@ -21,7 +21,8 @@ use crate::session::Session;
 /// A version is kept if it is among the newest versions, is young enough, or is needed by a ring or a rollout. The versions back to the previous
 /// snapshot are kept too. Objects of failed publications are deleted. The command is safe at any time, from any host, also during a publication.
 ///
-/// The log has room for 8,000 to 16,000 versions. If that is less than --max-age, a warning says how much is kept.
+/// The dataset remembers --keep and --max-age, except for an erasure. Without them, this command and the services keep whatever the remembered
+/// values or the defaults keep. A stated period is kept in full, but the default one covers at most 16,384 versions.
 ///
 /// With --max-age 0s, it also purges the deleted versions from the state directory of this host. Running consumers and producers purge theirs within minutes.
 ///
@@ -36,12 +37,12 @@ pub(crate) struct Retain {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Number of versions to keep; they are counted back from the target of consumers
-    #[arg(long, value_name = "VERSIONS", default_value_t = RetentionPolicy::default().versions, value_parser = clap::value_parser!(u64).range(1..))]
-    keep: u64,
-    /// Retention period, counted from when a version is superseded
-    #[arg(long, value_name = "TIME", default_value_t = RetentionPolicy::default().max_age.into())]
-    max_age: humantime::Duration,
+    /// Number of versions to keep; they are counted back from the target of consumers [default: 64, or as remembered]
+    #[arg(long, value_name = "VERSIONS", value_parser = clap::value_parser!(u64).range(1..))]
+    keep: Option<u64>,
+    /// Retention period; it is counted from when a version is superseded [default: 7days, or as remembered]
+    #[arg(long, value_name = "TIME")]
+    max_age: Option<humantime::Duration>,
     /// Print the objects without deleting them
     #[arg(long)]
     dry_run: bool,
@@ -53,12 +54,14 @@ pub(crate) struct Retain {
 impl Retain {
     /// Deletes old versions, or lists them in a dry run.
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
-        let policy = RetentionPolicy { versions: self.keep, max_age: self.max_age.into() };
+        let max_age = self.max_age.map(Into::into);
+        let choice = RetentionChoice { versions: self.keep, max_age, ..RetentionChoice::default() };
         let dataset = self.dataset.open(common)?;
-        let mut retention = Retention::new(&dataset, user_and_host(), policy).message(&self.message)?;
+        let mut retention =
+            Retention::with_choice(&dataset, user_and_host(), choice).message(&self.message)?;
         let mut retained =
             if self.dry_run { retention.plan().await? } else { retention.run(&*bars()).await? };
-        let (erases, newest) = (self.keep == 1 && self.max_age.is_zero(), retained.latest);
+        let (erases, newest) = (choice.is_erasure(), retained.latest);
         // The first run has made room for the snapshot, if the disk was full.
         if erases && !self.dry_run && retained.oldest < newest && retained.target == newest {
             Box::pin(add_snapshot(&dataset, common, newest, &self.message)).await?;
@@ -66,8 +69,8 @@ impl Retain {
             retained = retention.run(&*bars()).await?;
             retained.objects.extend(earlier);
         }
-        // Routine runs leave the files alone, because the next `publish` on this host would have to download its base.
-        if self.max_age.is_zero()
+        // After a routine run, the next process that reads the dataset on this host does so.
+        if max_age.is_some_and(|age| age.is_zero())
             && !self.dry_run
             && !retained.floor.is_none()
             && let Err(error) = Box::pin(purge(&dataset, common)).await
@@ -75,19 +78,12 @@ impl Retain {
             message(format_args!("the state directory of this host was not purged: {error}"));
         }
         if !erases {
-            self.explain(&retained);
+            explain(&retained, &Box::pin(retention.policy()).await?);
         } else if self.dry_run && retained.oldest < newest && retained.target == newest {
             message(format_args!(
                 "without --dry-run, version {} gets a snapshot, and all older versions are deleted too",
                 retained.latest
             ));
-        }
-        match Box::pin(retention.short_history()).await {
-            Ok(None) => {}
-            Ok(Some(history)) => {
-                message(format_args!("warning: {}", short_history_text(history, "--max-age", *self.max_age)));
-            }
-            Err(error) => message(format_args!("the length of the history cannot be checked: {error}")),
         }
         if common.json {
             print_json(&self.json(&retained))?;
@@ -98,30 +94,6 @@ impl Retain {
             return Err(kept_by_hold(retained.target, newest).into());
         }
         Ok(exit::DONE)
-    }
-
-    /// Prints the reasons why more versions are kept than --keep says.
-    fn explain(&self, retained: &RetentionReport) {
-        let RetentionReport { oldest, wanted, by_number, target, latest, .. } = *retained;
-        if latest.0.saturating_sub(oldest.0) < self.keep {
-            return;
-        }
-        if target < latest {
-            message(format_args!(
-                "--keep counts back from version {target}, at which consumers are held, or to which a rollout may return; see `hollowcast rollout status`"
-            ));
-        }
-        if wanted < by_number {
-            message(format_args!(
-                "versions from {wanted} on are kept because they were the newest within {}; --max-age 0s keeps by number alone",
-                self.max_age
-            ));
-        }
-        if oldest < wanted {
-            message(format_args!(
-                "versions from {oldest} on are kept because version {wanted} is built on the snapshot of version {oldest}"
-            ));
-        }
     }
 
     fn json(&self, retained: &RetentionReport) -> Value {
@@ -153,6 +125,30 @@ impl Retain {
             (false, false) => format!("{objects} deleted, {}\n", bytes(retained.bytes())),
         };
         text
+    }
+}
+
+/// Prints the reasons why more versions are kept than --keep says.
+fn explain(retained: &RetentionReport, policy: &RetentionPolicy) {
+    let RetentionReport { oldest, wanted, by_number, target, latest, .. } = *retained;
+    if latest.0.saturating_sub(oldest.0) < policy.versions {
+        return;
+    }
+    if target < latest {
+        message(format_args!(
+            "--keep counts back from version {target}, at which consumers are held, or to which a rollout may return; see `hollowcast rollout status`"
+        ));
+    }
+    if wanted < by_number {
+        message(format_args!(
+            "versions from {wanted} on are kept because they were the newest within {}; --max-age 0s keeps by number alone",
+            humantime::format_duration(policy.max_age)
+        ));
+    }
+    if oldest < wanted {
+        message(format_args!(
+            "versions from {oldest} on are kept because version {wanted} is built on the snapshot of version {oldest}"
+        ));
     }
 }
 

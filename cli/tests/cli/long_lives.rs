@@ -59,24 +59,16 @@ fn delete_by_hand(sandbox: &Sandbox, folder: &str, place: usize) -> String {
     name
 }
 
-/// Checks the history and the web page of a dataset with 66 versions, of which 2 and 3 lie in a gap.
-fn readers_are_told_of_the_gap(sandbox: &Sandbox) {
-    let warning = "the history ends at version 4, because version 3 is not loadable";
-    let history = sandbox.run("history", &["1", "--json"]).succeeds();
-    assert!(history.stderr.contains(warning), "{history:?}");
-    let lines = Value::from(history.lines());
-    assert_eq!(column(&lines, "version"), (4..=66).rev().collect::<Vec<u64>>());
-    assert_eq!(lines[62]["change"], "oldest");
-    sandbox.run("history", &["2"]).fails(4, &[warning, "not found in any searched version"]);
+/// Checks the history and the web page of a dataset with 66 versions, whose log has dropped the snapshots of 2 and 3.
+fn readers_reach_all_versions(sandbox: &Sandbox) {
+    let lines = Value::from(sandbox.run("history", &["1", "--json"]).succeeds().lines());
+    assert_eq!(column(&lines, "version"), (1..=66).rev().collect::<Vec<u64>>());
+    assert_eq!(sandbox.run("get", &["1", "--version=3"]).succeeds().json()["n"], 3);
     #[cfg(feature = "services")]
     {
         let service = serve(sandbox);
-        service.answers("/api/airports?before=6", r#""version":1,"#);
-        let page = service.get("/airports?before=6");
-        let rows = page.split(r#"scope="row">"#).skip(1);
-        let marks: Vec<_> = rows.map(|row| row.contains("Not loadable")).collect();
-        assert_eq!(marks, [false, false, true, true, false], "{page}");
-        service.answers("/api/airports/Item/1/history", r#""oldest":4,"is_complete":true"#);
+        service.answers("/api/airports/Item/1?version=3", r#""n":3"#);
+        service.answers("/api/airports/Item/1/history", r#""oldest":1,"is_complete":true"#);
     }
 }
 
@@ -157,30 +149,20 @@ mod busy {
     use super::*;
 
     #[test]
-    fn a_forgotten_pin_and_a_full_log_are_explained_semantics_14() {
+    fn a_forgotten_pin_is_explained_and_a_full_log_loses_no_version_semantics_14() {
         let sandbox = Sandbox::new();
         break_at(&sandbox, 1..=1);
         sandbox.run("pin", &["1", "--ring=legacy"]).succeeds();
         break_at(&sandbox, 2..=66);
 
         let table = sandbox.run("versions", &[]).succeeds().stdout;
-        let marked = table.lines().filter(|line| line.contains("not loadable"));
-        assert_eq!(
-            marked.map(|line| line.split_whitespace().next().unwrap()).collect::<Vec<_>>(),
-            ["3", "2"]
-        );
         assert_eq!(table.lines().count(), 67);
         let entries = column(&sandbox.run("log", &["--json"]).json(), "entry");
-        for (verb, options) in [("pin", &["3"][..]), ("rollback", &["3", "--accept-break"])] {
-            sandbox
-                .run(verb, options)
-                .fails(4, &["version 3 is not loadable", "the next loadable version is 4"]);
-        }
         let newest = column(&sandbox.run("log", &["--limit=2", "--json"]).json(), "entry");
-        assert_eq!(newest, entries[entries.len() - 2..], "the refusals have changed nothing");
+        assert_eq!(newest, entries[entries.len() - 2..]);
         assert_eq!(column(&sandbox.run("versions", &["--limit=2", "--json"]).json(), "version"), [66, 65]);
         let status = sandbox.run("status", &["--json"]).json();
-        assert_eq!(column(&status["notes"], "kind"), ["pin_blocks_retention", "short_history"]);
+        assert_eq!(column(&status["notes"], "kind"), ["pin_blocks_retention"]);
         assert!(
             status["notes"][0]["message"].as_str().unwrap().contains("ring legacy is pinned at version 1")
         );
@@ -191,28 +173,50 @@ mod busy {
             assert_eq!((log.len(), log[29].clone()), (30, entries.len().to_string()));
         }
 
-        readers_are_told_of_the_gap(&sandbox);
+        readers_reach_all_versions(&sandbox);
+        sandbox.run("pin", &["2", "--ring=legacy"]).succeeds();
+        sandbox.run("rollback", &["3", "--accept-break"]).succeeds();
+        sandbox.run("verify", &[]).succeeds();
+    }
 
-        sandbox.run("unpin", &["--ring=legacy"]).succeeds();
-        sandbox.run("retain", &["--dry-run"]).fails(0, &["warning: only 63 versions of the last "]);
-        break_at(&sandbox, 67..=67);
-        let status = sandbox.run("status", &["--json"]).succeeds().json();
-        assert_eq!(status["status"], "ok");
-        assert_eq!(column(&status["notes"], "kind"), ["short_history"]);
-        let warning = sandbox.run("retain", &["--dry-run"]).succeeds().stderr;
-        assert!(warning.contains("warning: only 64 versions of the last "), "{warning}");
-        assert!(warning.contains("--max-age is 7days") && warning.contains("--from"), "{warning}");
-        #[cfg(feature = "services")]
-        {
+    #[cfg(feature = "services")]
+    #[tokio::test]
+    async fn a_service_keeps_an_old_history_until_a_period_is_stated_semantics_14() {
+        use hollowcast::producer::CycleOptions;
+
+        use crate::support::RunResult;
+        use crate::support::waiting::WithDeadline;
+
+        let sandbox = Sandbox::new();
+        let dataset = Dataset::open(sandbox.dataset()).unwrap();
+        let clock =
+            Arc::new(PausableClock::starting_at(SystemTime::now() - Duration::from_secs(30 * 24 * 3600)));
+        let environment = Environment { clock, ..dataset.environment().clone() };
+        let builder = Producer::builder(&dataset.with_environment(environment), Schema::default());
+        let mut producer = builder.memory(Memory::Heap).start().await.unwrap();
+        for version in 1..=100 {
+            let tags = [("number".to_owned(), version.to_string())].into();
+            let options = CycleOptions { tags, allow_empty: true, snapshot: true, ..CycleOptions::default() };
+            producer.cycle_with(options, |_| Ok(())).await.unwrap();
+        }
+        producer.stop().await;
+        sandbox.publish("items.csv", "id,n\n1,1\n", &["--type=Item", "--key=id"]).succeeds();
+        let produce = |said: &str| {
             let configuration =
                 "dataset = 'data/airports'\nsource.files = ['items.csv']\nhttp.listen = '127.0.0.1:0'";
             sandbox.file("produce.toml", configuration);
             let mut command = sandbox.program();
-            command.current_dir(sandbox.folder()).args(["produce", "--config=produce.toml"]);
-            let service = Service::spawn(&sandbox, "produce", &mut command);
-            service.logs("are kept, although retention.max_age is 7days");
-        }
-        assert!(!sandbox.run("retain", &["--max-age=0s"]).succeeds().stderr.contains("warning"));
+            command.current_dir(sandbox.folder()).args(["produce", "--config=produce.toml", "--once"]);
+            RunResult::from(command.run_to_end()).fails(0, &[said]);
+            assert_eq!(sandbox.versions().last(), Some(&1));
+        };
+        produce("no retention period is stated");
+        let status = sandbox.run("status", &["--json"]).json();
+        assert_eq!(column(&status["findings"], "kind"), ["retention_unset"]);
+        sandbox.run("retain", &["--max-age=90d"]).succeeds();
+        produce("");
+        assert!(sandbox.run("retain", &[]).succeeds().stderr.contains("the newest within 2months"));
+        sandbox.run("status", &[]).succeeds();
     }
 
     #[cfg(feature = "services")]
@@ -245,7 +249,6 @@ mod busy {
 
         let note = publish(3);
         assert!(note.contains("of the 111 stored versions; schedule `hollowcast retain`"), "{note}");
-        assert!(note.contains("ignore this if you run it with a --max-age above 7days"), "{note}");
         let status = sandbox.run("status", &["--json"]).succeeds().json();
         assert_eq!(column(&status["notes"], "kind"), ["retention_due"]);
         // The first two versions are of today, and their age would keep all later ones.

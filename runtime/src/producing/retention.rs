@@ -5,21 +5,18 @@ use std::time::Duration;
 
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::retention::RetentionChoice;
 use hollowcast::internal::tasks;
 use hollowcast::{Dataset, Result, Retention, RetentionPolicy};
 use humantime_serde::Serde;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::metrics::ProducerMetrics;
 use super::outage::Outage;
 use crate::configuration::optional;
-use crate::status::short_history_text;
-
-/// The shortest time between two warnings of a short history.
-const WARNING_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// The table `[retention]` of the configuration.
 #[derive(Clone, Debug, Deserialize)]
@@ -27,9 +24,12 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(3600);
 pub struct RetentionConfiguration {
     /// The number of versions to keep.
     pub versions: u64,
-    /// The time for which versions are kept.
-    #[serde(with = "humantime_serde")]
-    pub max_age: Duration,
+    /// The time for which versions are kept; none for what the dataset remembers, and at least `default_age`.
+    #[serde(deserialize_with = "optional")]
+    pub max_age: Option<Serde<Duration>>,
+    /// The default period of this service; none for that of `hollowcast retain`.
+    #[serde(skip)]
+    pub default_age: Option<Duration>,
     /// The time between two deletions; none to keep everything.
     #[serde(deserialize_with = "pause")]
     pub every: Option<Serde<Duration>>,
@@ -56,9 +56,9 @@ pub fn begin(
     Some(tasks::spawn("retention", state, |(dataset, configuration, metrics, every)| {
         Box::pin(async move {
             let mut outage = Outage::new("deleting old versions", dataset);
-            let mut cleaner = Cleaner::new(dataset, configuration);
+            let mut retention = retention_of(dataset, configuration);
             loop {
-                let pause = match cleaner.run(metrics).await {
+                let pause = match run(&mut retention, metrics).await {
                     Ok(()) => {
                         outage.ends();
                         *every
@@ -74,49 +74,33 @@ pub fn begin(
 /// Deletes old versions now, unless all are to be kept. A failure is logged.
 pub async fn once(dataset: &Dataset, configuration: &RetentionConfiguration, metrics: &ProducerMetrics) {
     if configuration.every.is_some()
-        && let Err(error) = Cleaner::new(dataset, configuration).run(metrics).await
+        && let Err(error) = run(&mut retention_of(dataset, configuration), metrics).await
     {
         tracing::warn!("deleting old versions fails: {error}");
     }
 }
 
-/// Runs retention, and logs what it has done.
-struct Cleaner {
-    retention: Retention,
-    max_age: Duration,
-    /// When the length of the history was last found too short.
-    warned_at: Option<Instant>,
+fn retention_of(dataset: &Dataset, configuration: &RetentionConfiguration) -> Retention {
+    let default = RetentionChoice::default();
+    let max_age = configuration.max_age.map(Serde::into_inner);
+    let choice = RetentionChoice {
+        versions: Some(configuration.versions)
+            .filter(|versions| *versions != RetentionPolicy::default().versions),
+        max_age,
+        default_age: configuration.default_age.unwrap_or(default.default_age),
+        is_unattended: true,
+        ..default
+    };
+    Retention::with_choice(dataset, user_and_host(), choice)
 }
 
-impl Cleaner {
-    fn new(dataset: &Dataset, configuration: &RetentionConfiguration) -> Self {
-        let RetentionConfiguration { versions, max_age, .. } = *configuration;
-        let retention = Retention::new(dataset, user_and_host(), RetentionPolicy { versions, max_age });
-        Self { retention, max_age, warned_at: None }
+/// Runs retention, and logs what it has done.
+async fn run(retention: &mut Retention, metrics: &ProducerMetrics) -> Result<()> {
+    let result = retention.run(&()).await;
+    metrics.retained(&result);
+    let report = result?;
+    if !report.objects.is_empty() {
+        tracing::info!("deleted {} objects, the oldest version is {}", report.objects.len(), report.oldest);
     }
-
-    async fn run(&mut self, metrics: &ProducerMetrics) -> Result<()> {
-        let result = self.retention.run(&()).await;
-        metrics.retained(&result);
-        let report = result?;
-        if !report.objects.is_empty() {
-            tracing::info!(
-                "deleted {} objects, the oldest version is {}",
-                report.objects.len(),
-                report.oldest
-            );
-        }
-        if self.warned_at.is_some_and(|at| at.elapsed() < WARNING_INTERVAL) {
-            return Ok(());
-        }
-        match self.retention.short_history().await {
-            Ok(None) => {}
-            Ok(Some(history)) => {
-                tracing::warn!("{}", short_history_text(history, "retention.max_age", self.max_age));
-                self.warned_at = Some(Instant::now());
-            }
-            Err(error) => tracing::warn!("the length of the history cannot be checked: {error}"),
-        }
-        Ok(())
-    }
+    Ok(())
 }

@@ -29,7 +29,7 @@ pub use consumers::{Consumers, Delayed, predates_pin};
 pub use finding::{Finding, Note, Severity, Unchecked};
 pub use holds::CONTROLLER_NOTICE;
 pub use mirror::is_stale;
-pub use retention::{backlog_text, short_history_text};
+pub use retention::backlog_text;
 
 /// The state of a dataset, and what holds its versions back.
 #[derive(Debug, Default)]

@@ -1,35 +1,21 @@
-//! Notes on the history: pins that keep retention from working, a log that cannot keep `max_age`, and versions that
-//! nobody deletes.
-
-use std::time::Duration;
+//! Notes on the history: pins that keep retention from working, and versions that nobody deletes.
 
 use hollowcast::internal::log::LogEntry;
-use hollowcast::internal::retention::{Backlog, ShortHistory};
-use hollowcast::{Dataset, Result, RetentionPolicy};
+use hollowcast::internal::retention::{Backlog, awaits_period};
+use hollowcast::{Dataset, ErrorKind, Result, RetentionPolicy};
 use hollowcast_records::internal::describe::holds::{DEFAULT_RING, held_elsewhere, reason_text};
 
-use super::{Diagnosis, time_text};
+use super::{Diagnosis, Severity};
 
-/// Says how much history the log keeps, and what to do about it. `setting` is the caller's name for `max_age`.
-pub fn short_history_text(history: ShortHistory, setting: &str, max_age: Duration) -> String {
-    format!(
-        "only {} versions of the last {} are kept, although {setting} is {}, because the log has room for {} snapshots; \
-         publish less often, or keep an archive with an hourly `hollowcast publish ARCHIVE --from URL`",
-        history.versions,
-        time_text(history.age),
-        time_text(max_age),
-        LogEntry::SNAPSHOTS
-    )
-}
+const NO_PERIOD: &str = "the service deletes no versions, because no retention period is stated and the default would delete many; \
+                         set retention.max_age, or run `hollowcast retain` once with --max-age";
 
 /// Says that retention has much to delete.
 pub fn backlog_text(backlog: Backlog) -> String {
     format!(
-        "retention does not seem to run: with its defaults, it would delete at least {} of the {} stored versions; \
-         schedule `hollowcast retain`, or ignore this if you run it with a --max-age above {}",
-        backlog.deletable,
-        backlog.stored,
-        time_text(RetentionPolicy::default().max_age)
+        "retention does not seem to run: it would delete at least {} of the {} stored versions; schedule \
+         `hollowcast retain`, with --max-age if you need a longer history",
+        backlog.deletable, backlog.stored
     )
 }
 
@@ -49,8 +35,8 @@ impl Diagnosis {
                 ring => format!("ring {ring}"),
             };
             let text = format!(
-                "{who} is {} at version {version}, so retention can delete none of the {later} later versions, and \
-                 the oldest of them stop being loadable once the log is full; release the ring, or pin it to a newer version",
+                "{who} is {} at version {version}, so retention can delete none of the {later} later versions; \
+                 release the ring, or pin it to a newer version",
                 reason_text(hold.reason)
             );
             self.note("pin_blocks_retention", text, self.command("rollout status"));
@@ -58,12 +44,13 @@ impl Diagnosis {
     }
 
     pub(super) async fn check_history(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
-        let max_age = RetentionPolicy::default().max_age;
-        if let Some(history) = ShortHistory::find(dataset, entry, max_age).await? {
-            let text = short_history_text(history, "the default max-age of retention", max_age);
-            self.note("short_history", text, self.command("versions"));
-        }
-        if let Some(backlog) = Backlog::find(dataset, entry).await? {
+        let waits = match awaits_period(dataset, entry).await {
+            Err(error) if error.kind() == ErrorKind::Corrupt => Some(error.to_string()),
+            waits => waits?.then(|| NO_PERIOD.to_owned()),
+        };
+        if let Some(text) = waits {
+            self.add("retention_unset", Severity::Problem, text, self.command("retain --dry-run"));
+        } else if let Some(backlog) = Backlog::find(dataset, entry).await? {
             self.note("retention_due", backlog_text(backlog), self.command("retain --dry-run"));
         }
         Ok(())

@@ -89,7 +89,12 @@ impl World {
             safeguards,
             bus: None,
             state_dir: Some(folder.path().join("state")),
-            retention: RetentionConfiguration { versions: 1, max_age: Duration::ZERO, every: None },
+            retention: RetentionConfiguration {
+                versions: 1,
+                max_age: Some(Duration::ZERO.into()),
+                default_age: None,
+                every: None,
+            },
             health: Arc::clone(&health),
             shutdown: shutdown.clone(),
         };

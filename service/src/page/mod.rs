@@ -174,7 +174,7 @@ async fn versions(mut visit: Visit) -> Answer {
         tokio::join!(followed.timeline(parameters.before, VERSIONS), found, taken_back);
     let timeline = timeline.map_err(|error| visit.failure(&error))?;
     let (signers, rules) = (followed.signers(), followed.rules());
-    let marks = timeline::Marks { taken_back, in_gaps: followed.in_gaps(&timeline) };
+    let marks = timeline::Marks { taken_back };
     Ok(timeline::page(subject, &timeline, &found, &signers, &rules, &marks, parameters.before))
 }
 

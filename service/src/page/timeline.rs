@@ -23,8 +23,6 @@ use crate::read::{KnownRules, Signers};
 pub(super) struct Marks {
     /// `None` if the store has not answered. The events then tell what they know.
     pub(super) taken_back: Option<BTreeSet<Version>>,
-    /// The versions that no new host can load.
-    pub(super) in_gaps: Vec<u64>,
 }
 
 /// Shows versions and events. `before` is the version that the address names as the end of the page.
@@ -197,9 +195,7 @@ fn version_row(
     marks: &Marks,
 ) -> Markup {
     let revisions = rules.as_ref().map(Option::as_slice).unwrap_or_default();
-    let is_comparable = version.version > timeline.oldest
-        && !marks.in_gaps.contains(&version.version)
-        && !marks.in_gaps.contains(&(version.version - 1));
+    let is_comparable = version.version > timeline.oldest;
     let changes = subject.changes_of(version.version).filter(|_| is_comparable);
     html! {
         tr {
@@ -214,7 +210,7 @@ fn version_row(
                 (tags(subject, timeline, version, marks))
                 @if is_unchecked(revisions, Version(version.version), &version.tags) { " " span.tag.alert { "Not checked by the rules" } }
                 small {
-                    @if let Some(first) = version.types.first().filter(|_| !marks.in_gaps.contains(&version.version)) {
+                    @if let Some(first) = version.types.first() {
                         a href=(subject.address_in(Some(version.version), &[&first.name])) aria-label={ "Records of version " (version.version) } { "Records" }
                         @if !version.writer.is_empty() { " · " }
                     }
@@ -238,7 +234,6 @@ fn tags(subject: &Subject, timeline: &Timeline, version: &VersionSummary, marks:
     };
     html! {
         @if version.version == current { " " span.tag { "Current" } }
-        @if marks.in_gaps.contains(&version.version) { " " span.tag.alert { "Not loadable" } }
         @if is_taken_back { " " span.tag.alert { "Aborted" } }
         @match state {
             Some(RolloutState::Running | RolloutState::Halted) => { " " span.tag.held { "In rollout" } }

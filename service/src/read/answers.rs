@@ -307,7 +307,7 @@ pub struct RecordPage {
 pub struct RecordHistory {
     /// Changes, newest first.
     pub changes: Vec<RecordChange>,
-    /// The oldest version that is kept, or the oldest searched one if the version before it is not loadable.
+    /// The oldest version that is kept.
     pub oldest: u64,
     /// Whether all versions back to `oldest` were searched. Otherwise time or memory ran out, and older changes are missing.
     pub is_complete: bool,

@@ -207,12 +207,6 @@ impl Followed {
         self.dataset.ignores_signatures()
     }
 
-    /// Returns the versions of `timeline` that no new host can load, from memory.
-    pub(crate) fn in_gaps(&self, timeline: &Timeline) -> Vec<u64> {
-        let versions = timeline.versions.iter().map(|version| version.version);
-        versions.filter(|version| self.past.is_in_gap(*version)).collect()
-    }
-
     /// Returns who has signed the dataset, from memory.
     pub(crate) fn signers(&self) -> Signers {
         Signers { newest: self.signed(), ..self.past.signers() }

@@ -2,7 +2,6 @@
 
 use std::time::Instant;
 
-use hollowcast::Version;
 use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Schema, TypeFilter};
 use hollowcast::tools::{Changes, History, HistoryEntry, HistoryOptions, RecordChange as Found};
@@ -36,8 +35,7 @@ pub(super) async fn of(
         let history = History::open_beside(followed.dataset(), options, current).await?;
         read_all(history.changes_by(type_name, bytes)?, &mut found).await
     };
-    let end = tokio::time::timeout_at(deadline.into(), read).await.unwrap_or(Ok(End::Early))?;
-    let is_complete = !matches!(end, End::Early);
+    let is_complete = tokio::time::timeout_at(deadline.into(), read).await.unwrap_or(Ok(false))?;
     if found.is_empty() && is_complete {
         return Err(ReadError::UnknownKey { type_name: type_name.to_owned(), key: key.to_owned() });
     }
@@ -48,32 +46,20 @@ pub(super) async fn of(
         message: entry.message,
         change: change(entry.change),
     });
-    let oldest = match end {
-        End::Gap(gap) => gap.next().0,
-        End::Oldest | End::Early => followed.past.oldest(),
-    };
-    Ok(RecordHistory { changes: changes.collect(), oldest, is_complete })
+    Ok(RecordHistory { changes: changes.collect(), oldest: followed.past.oldest(), is_complete })
 }
 
-/// Where a history ends.
-enum End {
-    Oldest,
-    /// At a version that cannot be loaded.
-    Gap(Version),
-    /// Where time or memory ran out.
-    Early,
-}
-
-async fn read_all(mut changes: Changes<'_>, found: &mut Vec<HistoryEntry>) -> hollowcast::Result<End> {
+/// Returns false if the memory has run out.
+async fn read_all(mut changes: Changes<'_>, found: &mut Vec<HistoryEntry>) -> hollowcast::Result<bool> {
     let mut memory = ANSWERS.charge();
     while let Some(entry) = changes.next().await? {
         // The answer copies each change.
         if memory.add(2 * bytes_of(&entry)).is_err() {
-            return Ok(End::Early);
+            return Ok(false);
         }
         found.push(entry);
     }
-    Ok(changes.gap().map_or(End::Oldest, End::Gap))
+    Ok(true)
 }
 
 fn bytes_of(entry: &HistoryEntry) -> usize {

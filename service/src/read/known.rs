@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use hollowcast::identifiers::{Epoch, Sequence};
 use hollowcast::internal::format::{Manifest, ManifestReference};
-use hollowcast::internal::log::{Bases, EntryKind, LogEntry};
+use hollowcast::internal::log::{EntryKind, LogEntry};
 use hollowcast::signing::{CheckedEntry, Signed};
 use hollowcast::tools;
 
@@ -41,7 +41,7 @@ pub(super) struct Known {
     /// The manifests that other manifests lead to.
     references: BTreeMap<u64, ManifestReference>,
     /// Versions whose manifest was read; `None` if it is damaged or missing.
-    versions: BTreeMap<u64, Option<(VersionSummary, Bases)>>,
+    versions: BTreeMap<u64, Option<VersionSummary>>,
     /// The names of the trusted keys that have published versions.
     keys: BTreeMap<u64, String>,
     /// The version that readers get, which can be older than all others in memory.
@@ -168,8 +168,7 @@ impl Known {
 
     /// Adds a manifest, or that it is damaged or missing.
     pub(super) fn add_manifest(&mut self, reference: &ManifestReference, manifest: Option<&Manifest>) {
-        self.versions
-            .insert(reference.version.0, manifest.map(|manifest| (summary(manifest), Bases::of(manifest))));
+        self.versions.insert(reference.version.0, manifest.map(summary));
         let floor = self.entry.as_ref().map_or(0, |entry| entry.floor.0);
         let links = manifest.map_or(&[][..], |manifest| &manifest.links);
         let links = links.iter().take_while(|link| link.version.0 >= floor);
@@ -196,19 +195,13 @@ impl Known {
     /// Returns a version whose manifest was read.
     pub(super) fn version(&self, version: u64) -> Option<VersionSummary> {
         let summary = match self.versions.get(&version) {
-            Some(Some((summary, _))) => summary,
+            Some(Some(summary)) => summary,
             _ => self.served.as_ref().filter(|served| served.version == version)?,
         };
         // Snapshots can be added to a version later.
         let mut snapshots = self.entry.iter().flat_map(|entry| &entry.snapshots);
         let snapshot = snapshots.find(|snapshot| snapshot.version.0 == version);
         Some(VersionSummary { snapshot_bytes: snapshot.map(|snapshot| snapshot.bytes), ..summary.clone() })
-    }
-
-    /// Tells whether no snapshot leads to a version whose manifest was read.
-    pub(super) fn is_in_gap(&self, version: u64) -> bool {
-        let read = self.versions.get(&version).and_then(Option::as_ref);
-        read.zip(self.entry.as_ref()).is_some_and(|((_, bases), entry)| !bases.are_in(entry))
     }
 
     /// Returns the last refused publish.
@@ -224,8 +217,7 @@ impl Known {
 
     /// Returns the last refused publish, unless a version was published since.
     pub(super) fn refusal(&self) -> Option<Refusal> {
-        let newest =
-            self.versions.values().rev().flatten().next().and_then(|(version, _)| version.created_at);
+        let newest = self.versions.values().rev().flatten().next().and_then(|version| version.created_at);
         self.kept_refusals().next().filter(|refusal| newest.is_none_or(|newest| refusal.at > newest))
     }
 

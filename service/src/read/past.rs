@@ -219,11 +219,6 @@ impl Past {
         self.known().version(version)
     }
 
-    /// Tells whether no snapshot leads to a version whose manifest was read.
-    pub(super) fn is_in_gap(&self, version: u64) -> bool {
-        self.known().is_in_gap(version)
-    }
-
     /// Returns the last refused publish, unless a version was published since.
     pub(super) fn refusal(&self) -> Option<Refusal> {
         self.known().refusal()

@@ -7,7 +7,6 @@ use super::Chain;
 use crate::error::{Error, Result};
 use crate::format::{Manifest, ManifestLink, ManifestReference};
 use crate::identifiers::Version;
-use crate::log::Bases;
 use crate::store::REQUESTS;
 
 /// A version in a list.
@@ -17,8 +16,6 @@ pub struct ListedVersion {
     pub reference: ManifestReference,
     /// The manifest, without its links.
     pub manifest: Manifest,
-    /// Whether a snapshot in the log leads to the version.
-    pub is_loadable: bool,
 }
 
 /// The kept versions of a chain, newest first.
@@ -74,10 +71,10 @@ impl VersionPages {
             self.remaining -= 1 + older.len();
 
             let chain = &self.chain;
-            let mut page = vec![listed(chain, head, manifest)];
+            let mut page = vec![listed(head, manifest)];
             let fetch = |reference: ManifestReference| async move {
                 let fetched = chain.manifest(&reference).await;
-                (reference.version, fetched.map(|manifest| listed(chain, reference, manifest)))
+                (reference.version, fetched.map(|manifest| listed(reference, manifest)))
             };
             let mut fetched = stream::iter(older).map(fetch).buffered(REQUESTS);
             while let Some((version, result)) = fetched.next().await {
@@ -102,7 +99,6 @@ impl VersionPages {
     }
 }
 
-fn listed(chain: &Chain, reference: ManifestReference, manifest: Manifest) -> ListedVersion {
-    let is_loadable = Bases::of(&manifest).are_in(&chain.entry);
-    ListedVersion { reference, manifest: super::without_links(manifest), is_loadable }
+fn listed(reference: ManifestReference, manifest: Manifest) -> ListedVersion {
+    ListedVersion { reference, manifest: super::without_links(manifest) }
 }

@@ -4,23 +4,22 @@ mod add_snapshot;
 mod claim;
 mod commit;
 mod floor;
-mod loadable;
 mod pin;
 mod release;
 mod rings;
 mod rollout;
 mod thinning;
+mod with_base;
 
 pub use add_snapshot::AddSnapshot;
 pub use claim::Claim;
 pub(super) use claim::fenced;
 pub use commit::Commit;
 pub(crate) use floor::RaiseFloor;
-pub use loadable::Bases;
-pub(crate) use loadable::IfLoadable;
 pub use pin::{Pin, Unpin};
 pub use release::{HoldHistory, Release};
 pub use rollout::{Decide, Decision, SetPolicy, StartRollout};
+pub(crate) use with_base::WithBase;
 
 use super::entry::LogEntry;
 use super::error::LogError;

@@ -1,15 +1,13 @@
 //! Limits the number of snapshots in an entry.
 
-use super::Bases;
 use crate::identifiers::Version;
 use crate::log::entry::{LogEntry, SnapshotReference};
 
 /// Adds the snapshot `new` to `entry`, and drops another one if there are more than [`LogEntry::SNAPSHOTS`].
 ///
-/// Without the dropped snapshot, each kept version can still be reached from an older one by at most [`LogEntry::SNAPSHOT_REACH`] deltas and across
-/// no break. Of the candidates, the one that leaves the smallest gap goes, so snapshots are further apart the older they are. If there is no
-/// candidate, the oldest snapshot goes and the floor rises to the next one. If a pin keeps the floor from rising, the oldest snapshot above it goes. That
-/// leaves one gap of versions that no new host can load, which begins at the pin and grows away from it.
+/// If possible, the entry still leads to each version that it led to: from an older snapshot, by at most [`LogEntry::SNAPSHOT_REACH`] deltas and across
+/// no break. Of these candidates, the one that leaves the smallest gap goes, so snapshots are further apart the older they are. If there is no
+/// candidate, the oldest snapshot above the floor goes. Readers then find it in the entries of the versions that it leads to.
 ///
 /// Snapshots that targets need are never dropped. If there are too many of them, the entry is too long and cannot be encoded.
 ///
@@ -18,37 +16,14 @@ pub(super) fn with_snapshot(entry: LogEntry, new: SnapshotReference) -> LogEntry
     let mut all = entry.snapshots.clone();
     all.retain(|known| known.version != new.version);
     all.insert(all.partition_point(|known| known.version < new.version), new);
-    let mut floor = entry.floor;
     if all.len() > LogEntry::SNAPSHOTS {
         let needed = needed(&all, new.version, &entry);
-        if let Some(place) = smallest_gap(&all, &needed) {
-            all.remove(place);
-        } else if !needed[0] && entry.oldest_needed() >= all[1].version {
-            all.remove(0);
-            floor = floor.max(all[0].version);
-        } else if let Some(place) = (1..all.len() - 1).find(|place| !needed[*place]) {
+        let oldest = || (1..all.len() - 1).find(|place| !needed[*place]);
+        if let Some(place) = smallest_gap(&all, &needed).or_else(oldest) {
             all.remove(place);
         }
     }
-    LogEntry { snapshots: all, floor, ..entry }
-}
-
-impl LogEntry {
-    /// Tells whether the entry has no room for another snapshot, so that each new one costs the oldest versions.
-    pub(crate) fn is_at_capacity(&self) -> bool {
-        let all = &self.snapshots;
-        all.len() >= Self::SNAPSHOTS && smallest_gap(all, &needed(all, Version::NONE, self)).is_none()
-    }
-
-    /// Returns where the history begins if the limit of snapshots may have cut it off: after the newest gap,
-    /// which outlasts its pin, or else at the oldest snapshot. An entry does not show a gap after a break.
-    pub(crate) fn start_of_limited_history(&self) -> Option<Version> {
-        let mut versions = self.snapshots.iter().map(|snapshot| snapshot.version);
-        let oldest = versions.next()?;
-        let after_gap = versions
-            .rfind(|version| !Bases::without_breaks(Version(version.0.saturating_sub(1))).are_in(self));
-        after_gap.or(self.is_at_capacity().then_some(oldest))
-    }
+    LogEntry { snapshots: all, ..entry }
 }
 
 /// Marks the snapshots that must stay: the new one, and the one from which a new consumer reaches each target by deltas.
@@ -129,14 +104,14 @@ mod tests {
 
     /// The snapshots are 129 versions apart. Without one of them, 258 deltas would be necessary.
     #[test]
-    fn no_gap_is_wider_than_the_reach_of_deltas_r6() {
+    fn the_oldest_snapshot_above_the_floor_goes_if_none_is_redundant_r6() {
         let wide = |place: u64| 1 + place * 129;
         let one_close = tail((0..64).map(|place| if place < 63 { wide(place) } else { wide(62) + 1 }), &[]);
         assert_eq!(dropped(&one_close, wide(63)).0, [wide(62) + 1]);
         let all_wide = tail((0..64).map(wide), &[wide(64)]);
-        assert_eq!(dropped(&all_wide, wide(64)), (vec![1], wide(1)), "the floor rises");
-        let pinned = tail((0..64).map(wide), &[5, wide(64)]);
-        assert_eq!(dropped(&pinned, wide(64)), (vec![wide(1)], 1), "a pin keeps the floor from rising");
+        assert_eq!(dropped(&all_wide, wide(64)), (vec![wide(1)], 1), "the floor stays");
+        let pinned = tail((0..64).map(wide), &[wide(1) + 5, wide(64)]);
+        assert_eq!(dropped(&pinned, wide(64)), (vec![wide(2)], 1), "a pin keeps its snapshot");
     }
 
     #[test]
@@ -146,53 +121,23 @@ mod tests {
         assert_eq!(dropped(&full, 650), (vec![30], 10));
     }
 
-    /// Two years with a version each minute. At least the last 8,000 versions are always kept.
+    /// Three days with a version a second, and a pin. Background snapshots are not evenly spaced.
     #[test]
-    fn every_kept_version_can_be_reached_r6() {
-        let mut entry = tail([1].into_iter(), &[1]);
-        for version in (33..1_000_000).step_by(32) {
+    fn the_tail_leads_to_the_floor_to_each_target_and_to_the_recent_versions_r6() {
+        const PIN: u64 = 40_000;
+        let (mut entry, mut version) = (tail([1].into_iter(), &[1, 1]), 1);
+        while version < 260_000 {
+            version += 128 + version % 7;
             entry.targets[0].manifest = Some(manifest(version));
+            entry.targets[1].manifest = Some(manifest(version.min(PIN)));
             entry = with_snapshot(entry, snapshot(version));
-            let versions = versions(&entry);
-            assert!(versions.len() <= LogEntry::SNAPSHOTS && versions[0] == entry.floor.0);
-            assert!(versions.windows(2).all(|pair| pair[1] - pair[0] <= LogEntry::SNAPSHOT_REACH));
-            assert!(
-                version < 8000 || version - versions[0] >= 8000 || versions[0] == 1,
-                "{version}: {versions:?}"
-            );
-        }
-    }
-
-    /// Three days with a version a second. Background snapshots are not evenly spaced.
-    #[test]
-    fn each_pin_leaves_one_gap_just_above_it_r6() {
-        for pins in [&[5][..], &[5, 40_000]] {
-            let (mut entry, mut version) = (tail([1].into_iter(), &[1, 1, 1]), 1);
-            while version < 260_000 {
-                version += 128 + version % 7;
-                for (place, target) in entry.targets.iter_mut().enumerate() {
-                    target.manifest =
-                        Some(manifest(pins.get(place).map_or(version, |pin| version.min(*pin))));
-                }
-                entry = with_snapshot(entry, snapshot(version));
-                let versions = versions(&entry);
-                for gap in versions.windows(2).filter(|pair| pair[1] - pair[0] > LogEntry::SNAPSHOT_REACH) {
-                    assert!(pins.iter().any(|pin| (gap[0]..gap[1]).contains(pin)), "{versions:?}");
-                }
+            assert!(entry.snapshots.len() <= LogEntry::SNAPSHOTS && entry.floor == Version(1));
+            let recent = (version.saturating_sub(7_000).max(1)..=version).step_by(50);
+            for wanted in [1, version.min(PIN)].into_iter().chain(recent) {
+                let base = entry.base_of(Version(wanted)).unwrap().version.0;
+                assert!(wanted - base <= LogEntry::SNAPSHOT_REACH, "{wanted}: {:?}", versions(&entry));
             }
-            let start = entry.start_of_limited_history().unwrap().0;
-            assert!((7_500..9_000).contains(&(version - start)), "{start}");
-            assert_eq!(entry.floor.0, 1);
-            entry.targets.drain(..pins.len());
-            assert_eq!(entry.start_of_limited_history(), Some(Version(start)), "the gap outlasts the pins");
         }
-    }
-
-    #[test]
-    fn a_full_list_limits_the_history_only_if_no_snapshot_is_redundant() {
-        let start =
-            |step: u64| tail((1..=64).map(|place| place * step), &[64 * step]).start_of_limited_history();
-        assert_eq!((start(128), start(129)), (None, Some(Version(129))));
     }
 
     #[test]

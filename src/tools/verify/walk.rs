@@ -10,7 +10,7 @@ use crate::format::{BlobReference, Manifest, ManifestReference};
 use crate::identifiers::Version;
 use crate::loader::transfer::TransferError;
 use crate::loader::{Blob, LoadError, Loaded, Route, VersionLoader};
-use crate::log::LogEntry;
+use crate::log::{LogEntry, SnapshotReference};
 use crate::store::objects::DatasetObjects;
 use crate::store::{ObjectName, REQUESTS};
 
@@ -124,11 +124,12 @@ impl<'w> Walk<'w> {
             return Ok(());
         }
         self.report.versions += 1;
-        // Thinning leaves a gap above a pin if it has to drop the snapshot of a break. That is no damage.
-        let snapshots = || self.entry.snapshots.iter().map(|snapshot| snapshot.version);
-        let is_in_gap = snapshots().any(|version| version < manifest.version)
-            && snapshots().any(|version| version > manifest.version);
-        if self.loaded.is_none() && self.damage.is_empty() && !is_in_gap {
+        // A manifest lists its own delta, and those of the versions that it links.
+        let is_in_reach =
+            |base: SnapshotReference| manifest.version.0 - base.version.0 <= 1 + LogEntry::SNAPSHOT_REACH;
+        let has_route =
+            self.loaded.is_some() && self.entry.base_of(manifest.version).is_some_and(is_in_reach);
+        if !has_route && self.damage.is_empty() {
             self.damage.add(VerifyError::Unreachable { version: manifest.version });
         }
         if let Some(loaded) = &self.loaded {

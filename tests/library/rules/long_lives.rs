@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use hollowcast::identifiers::Attempt;
 use hollowcast::internal::loader::{Chain, VersionPages};
-use hollowcast::internal::log::{Log, Pin};
+use hollowcast::internal::mirror::Mirror;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::retention::{Backlog, ShortHistory};
+use hollowcast::internal::retention::{Backlog, RetentionChoice, awaits_period};
 use hollowcast::internal::store::ObjectName;
 use hollowcast::producer::{CycleOptions, Producer};
-use hollowcast::{ErrorKind, RetentionPolicy, Version};
+use hollowcast::{ErrorKind, Retention, RetentionPolicy, Store, Version};
+use object_store::ObjectStoreExt;
 use tokio::time::sleep;
 
 use super::fixture::{Fixture, grow};
@@ -32,20 +33,33 @@ async fn break_at(fixture: &Fixture, versions: std::ops::RangeInclusive<u32>) {
     }
 }
 
-/// Returns each listed version, and whether it is said to be loadable.
-async fn listed(fixture: &Fixture, limit: usize) -> Vec<(u64, bool)> {
+/// Returns the listed versions.
+async fn listed(fixture: &Fixture, limit: usize) -> Vec<u64> {
     let mut pages = VersionPages::new(Chain::open(&fixture.dataset()).await.unwrap(), limit);
     let mut all = Vec::new();
     while let Some(page) = pages.next_page().await.unwrap() {
-        all.extend(page.iter().map(|version| (version.manifest.version.0, version.is_loadable)));
+        all.extend(page.iter().map(|version| version.manifest.version.0));
     }
     pages.finish().await.unwrap();
     all
 }
 
-async fn short_history(fixture: &Fixture, max_age: Duration) -> Option<ShortHistory> {
-    let dataset = fixture.dataset();
-    ShortHistory::find(&dataset, &newest_entry(&dataset).await, max_age).await.unwrap()
+/// Runs retention as a service without a period does, and returns the oldest kept version.
+async fn run_service(fixture: &Fixture, choice: RetentionChoice) -> hollowcast::Result<u64> {
+    let choice = RetentionChoice { is_unattended: true, ..choice };
+    Ok(Retention::with_choice(&fixture.dataset(), "service", choice).run(&()).await?.oldest.0)
+}
+
+/// Publishes 201 versions, of which 100 are a month old, and the others a day.
+async fn old_and_young(fixture: &Fixture) {
+    let mut producer = fixture.producer_builder(schema()).snapshot_every(1).start().await.unwrap();
+    grow(&mut producer, 100).await;
+    producer.stop().await;
+    sleep(29 * DAY).await;
+    let mut producer = fixture.producer_builder(schema()).snapshot_every(1).start().await.unwrap();
+    grow(&mut producer, 101).await;
+    producer.stop().await;
+    sleep(DAY).await;
 }
 
 async fn backlog(fixture: &Fixture) -> Option<Backlog> {
@@ -76,68 +90,121 @@ mod busy {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn only_the_versions_just_above_an_old_pin_cannot_be_loaded_or_pinned_semantics_14_r6() {
+    async fn versions_whose_snapshots_the_log_has_dropped_are_kept_semantics_14_r6() {
         let fixture = Fixture::new();
-        break_at(&fixture, 1..=1).await;
-        let mut operator = fixture.operator();
-        operator.pin("legacy", Version(1), "").await.unwrap();
-        break_at(&fixture, 2..=2).await;
+        break_at(&fixture, 1..=2).await;
         grow(&mut fixture.producer_builder(breaking_schema()).start().await.unwrap(), 2).await;
         break_at(&fixture, 5..=70).await;
-
-        // The log has the snapshot of the pin, and those of the newest 63 versions.
         let chain = Chain::open(&fixture.dataset()).await.unwrap();
-        for (version, is_loadable) in listed(&fixture, usize::MAX).await {
-            assert_eq!(is_loadable, !(2..=7).contains(&version), "version {version}");
-            let loaded = fixture.loader().load(&chain, Some(Version(version)), None).await;
-            assert_eq!(loaded.is_ok(), is_loadable, "version {version}");
-            let pinned = operator.pin("trial", Version(version), "").await;
-            assert_eq!(pinned.is_ok(), is_loadable, "version {version}");
+        assert_eq!(chain.entry().snapshots[1].version, Version(8), "the tail leads to none of 2 to 7");
+        assert_eq!(listed(&fixture, usize::MAX).await.len(), 70);
+        assert_eq!(fixture.verify().await.unwrap().versions, 70);
+
+        let mut operator = fixture.operator();
+        for version in (1..=9).map(Version) {
+            let chain = Chain::open(&fixture.dataset()).await.unwrap();
+            let loaded = fixture.loader().load(&chain, Some(version), None).await.unwrap();
+            assert_eq!(loaded.state.version(), version);
+            // A consumer needs no other entry than the tail.
+            operator.pin("trial", version, "").await.unwrap();
+            let tail = newest_entry(&fixture.dataset()).await.name().to_string();
+            fixture.store.script(move |request| {
+                match request.starts_with("GET") && request.contains("/log/") {
+                    true if !request.contains(&tail) => Answer::Fail,
+                    _ => Answer::Normal,
+                }
+            });
+            let consumer = fixture.consumer_builder().ring("trial").start().await.unwrap();
+            assert_eq!(consumer.read().version(), version);
+            fixture.store.script(|_| Answer::Normal);
         }
-        let error = fixture.producer().await.rollback(Version(4)).await.unwrap_err();
-        assert_eq!(error.kind(), ErrorKind::NotFound);
-        assert!(error.to_string().contains("the next loadable version is 8"), "{error}");
-        fixture.verify().await.unwrap();
-        assert_eq!(short_history(&fixture, DAY).await.map(|history| history.versions), Some(63));
+        let accepted = CycleOptions { accept_break: true, ..CycleOptions::default() };
+        published(fixture.producer().await.rollback_with(Version(5), accepted).await);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn verify_finds_a_pin_in_a_gap() {
+    async fn the_floor_rises_to_a_dropped_snapshot_and_verify_misses_a_lost_one_semantics_14_r6() {
         let fixture = Fixture::new();
-        break_at(&fixture, 1..=1).await;
-        fixture.operator().pin("legacy", Version(1), "").await.unwrap();
-        break_at(&fixture, 2..=66).await;
-        let chain = Chain::open(&fixture.dataset()).await.unwrap();
-        // A stored log may have such a pin, which was appended without a look for gaps.
-        let pin = Pin {
-            dataset: chain.entry().dataset,
-            ring: "trial".to_owned(),
-            manifest: chain.find(Some(Version(3))).await.unwrap(),
-            by: String::new(),
-            why: String::new(),
-            yields: false,
-        };
-        Log::new(fixture.dataset(), "ops").append(&pin).await.unwrap();
+        break_at(&fixture, 1..=80).await;
+        assert_eq!(fixture.retention(76).plan().await.unwrap().floor, Version(5));
+        assert_eq!(fixture.retention(76).run(&()).await.unwrap().floor, Version(5));
+        assert_eq!(newest_entry(&fixture.dataset()).await.snapshots[0].version, Version(5));
+        assert_eq!(fixture.verify().await.unwrap().snapshots, 76);
+
+        let seventh = fixture.objects("snapshots").await.swap_remove(2);
+        fixture.store.inner().delete(&seventh.into()).await.unwrap();
         let error = fixture.verify().await.unwrap_err().to_string();
-        assert!(error.contains("ring trial") && error.contains("version 3 is not loadable"), "{error}");
+        assert!(error.contains("leads to version 7"), "{error}");
+        let error = fixture.operator().pin("", Version(7), "").await.unwrap_err().to_string();
+        assert!(error.contains("no route leads to version 7"), "{error}");
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_history_is_short_only_if_the_log_has_cut_off_young_versions_semantics_14() {
+    async fn a_stated_period_is_remembered_and_mirrored_but_an_erasure_is_not_semantics_14() {
         let fixture = Fixture::new();
-        break_at(&fixture, 1..=64).await;
-        assert_eq!(short_history(&fixture, DAY).await, None, "version 1 is still kept");
-        break_at(&fixture, 65..=70).await;
-        sleep(2 * HOUR).await;
-        let history = short_history(&fixture, DAY).await.unwrap();
-        assert_eq!((history.versions, history.age.as_secs() / 3600), (64, 2));
-        assert_eq!(short_history(&fixture, HOUR).await, None);
+        Box::pin(old_and_young(&fixture)).await;
+        let long = RetentionPolicy { max_age: 90 * DAY, ..RetentionPolicy::default() };
+        assert_eq!(fixture.retention_by(long).run(&()).await.unwrap().oldest, Version(1));
+        assert_eq!(run_service(&fixture, RetentionChoice::default()).await.unwrap(), 1);
+        assert_eq!(
+            fixture.retention_by(RetentionPolicy::default()).run(&()).await.unwrap().oldest,
+            Version(1)
+        );
+        assert_eq!(backlog(&fixture).await, None);
+        let limited = RetentionChoice { default_limit: 70, ..RetentionChoice::default() };
+        assert_eq!(run_service(&fixture, limited).await.unwrap(), 1, "a stated period has no limit");
 
-        assert_eq!(backlog(&fixture).await, None);
-        break_at(&fixture, 71..=130).await;
-        assert_eq!(backlog(&fixture).await, Some(Backlog { deletable: 66, stored: 130 }));
-        fixture.retention_by(RetentionPolicy::default()).run(&()).await.unwrap();
-        assert_eq!(backlog(&fixture).await, None);
+        let copy = Store::memory().dataset("places").unwrap().with_environment(fixture.environment.clone());
+        Mirror::new(&fixture.dataset(), &copy).unwrap().copy().await.unwrap();
+        let in_copy = Retention::new(&copy, "keeper", RetentionPolicy::default());
+        assert_eq!(in_copy.policy().await.unwrap().max_age, 90 * DAY);
+
+        fixture.retention(1).run(&()).await.unwrap();
+        assert_eq!(
+            fixture.retention_by(RetentionPolicy::default()).policy().await.unwrap().max_age,
+            90 * DAY
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_service_deletes_much_only_with_a_period_and_its_default_has_a_limit_semantics_14() {
+        let fixture = Fixture::new();
+        Box::pin(old_and_young(&fixture)).await;
+        let waits = async || {
+            awaits_period(&fixture.dataset(), &newest_entry(&fixture.dataset()).await).await.unwrap()
+        };
+        for _ in 0..2 {
+            let error = run_service(&fixture, RetentionChoice::default()).await.unwrap_err();
+            assert!(
+                error.kind() == ErrorKind::Invalid && error.to_string().contains("retention.max_age"),
+                "{error}"
+            );
+            assert!(waits().await);
+            assert_eq!(fixture.objects("manifests").await.len(), 201);
+        }
+        let stated =
+            RetentionChoice { max_age: Some(HOUR), versions: Some(150), ..RetentionChoice::default() };
+        assert!((40..=52).contains(&run_service(&fixture, stated).await.unwrap()));
+        assert!(!waits().await);
+
+        // What is stored cannot go below the default, which keeps version 100 because it was the newest two days ago.
+        let few = RetentionChoice { versions: Some(10), ..RetentionChoice::default() };
+        assert!((90..=100).contains(&run_service(&fixture, few).await.unwrap()));
+        let limited = RetentionChoice { default_limit: 50, ..few };
+        assert!((140..=152).contains(&run_service(&fixture, limited).await.unwrap()));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_damaged_policy_stops_retention_until_a_period_is_stated() {
+        let fixture = Fixture::new();
+        fixture.producer_with(&[(1, "Rome")]).await;
+        fixture.store.inner().put(&"places/retention/policy".into(), "{".into()).await.unwrap();
+        let error = run_service(&fixture, RetentionChoice::default()).await.unwrap_err();
+        assert!(error.to_string().contains("retention/policy is damaged"), "{error}");
+        run_service(&fixture, RetentionChoice { max_age: Some(DAY), ..RetentionChoice::default() })
+            .await
+            .unwrap();
+        run_service(&fixture, RetentionChoice::default()).await.unwrap();
     }
 
     #[tokio::test(start_paused = true)]
@@ -154,7 +221,7 @@ mod busy {
             Answer::Normal
         });
         let found = Backlog::find(&dataset, &tail).await.unwrap().unwrap();
-        assert_eq!((found.stored, *requests.lock().unwrap()), (141, 1));
+        assert_eq!((found.stored, *requests.lock().unwrap()), (141, 2), "an entry and the stored policy");
         let plan = fixture.retention_by(RetentionPolicy::default()).plan().await.unwrap();
         assert!((35..plan.floor.0).contains(&found.deletable), "{found:?}");
 
@@ -168,10 +235,8 @@ mod busy {
     async fn repeated_retention_does_not_read_what_a_pin_keeps_semantics_14_r7() {
         let fixture = Fixture::new();
         let mut producer = long_pin(&fixture).await;
-        let versions =
-            |listed: Vec<(u64, bool)>| listed.into_iter().map(|(version, _)| version).collect::<Vec<_>>();
-        assert_eq!(versions(listed(&fixture, usize::MAX).await), (1..=600).rev().collect::<Vec<_>>());
-        assert_eq!(versions(listed(&fixture, 257).await), (344..=600).rev().collect::<Vec<_>>());
+        assert_eq!(listed(&fixture, usize::MAX).await, (1..=600).rev().collect::<Vec<_>>());
+        assert_eq!(listed(&fixture, 257).await, (344..=600).rev().collect::<Vec<_>>());
 
         let mut retention = fixture.retention(1);
         retention.run(&()).await.unwrap();

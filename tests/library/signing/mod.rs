@@ -1,8 +1,10 @@
 //! Signed datasets: what a writer without the key achieves, and how the owner recovers.
 
+mod counting_store;
 mod digests;
 mod distributed;
 mod forgeries;
+mod long_history;
 mod mirrors;
 mod operations;
 mod patches;

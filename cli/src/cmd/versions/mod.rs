@@ -34,8 +34,6 @@ use row::{COLUMNS, Marks, OPTIONAL, Row};
 /// dataset had rules, and its writer did not run them. It is `taken_back` if its rollout was aborted, and no later
 /// rollout of it has finished.
 ///
-/// A version that is marked "not loadable" lies in a gap above an old pin; its `loadable` is false, and `pin` and `rollback` refuse it.
-///
 /// A terminal shows the newest 30 versions in 100 columns. A pipe, a file and --json get all of them in full, which costs a request for each.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -86,7 +84,6 @@ impl Versions {
                 let marks = Marks {
                     evades_rules: rules::is_unchecked(&revisions, manifest.version, &manifest.tags),
                     is_taken_back: taken_back.contains(&manifest.version),
-                    is_in_gap: !version.is_loadable,
                     signature: commits.of(version).and_then(|commit| Signature::of(commit, is_checked)),
                 };
                 Row::new(manifest, entry, &refusals, marks)

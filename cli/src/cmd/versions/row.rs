@@ -41,8 +41,6 @@ pub(super) struct Marks<'m> {
     pub(super) evades_rules: bool,
     /// Whether a rollout of the version was taken back, and none was finished later.
     pub(super) is_taken_back: bool,
-    /// Whether no snapshot in the log leads to the version.
-    pub(super) is_in_gap: bool,
     pub(super) signature: Option<Signature<'m>>,
 }
 
@@ -114,10 +112,9 @@ impl<'m> Row<'m> {
         self.targets.iter().find(|target| target.ring == DEFAULT_RING).copied()
     }
 
-    /// Returns remarks: gap, target, rings, rollout, break, late snapshot, rules, packed snapshot, parts.
+    /// Returns remarks: target, rings, rollout, break, late snapshot, rules, packed snapshot, parts.
     fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
-        notes.extend(self.marks.is_in_gap.then(|| "not loadable".to_owned()));
         for target in &self.targets {
             notes.push(if target.ring == DEFAULT_RING {
                 "target".to_owned()
@@ -165,7 +162,8 @@ impl Listed for Row<'_> {
                 "delta": self.delta_bytes(),
                 "reverse": self.reverse_bytes(),
             },
-            "loadable": !self.marks.is_in_gap,
+            // Scripts filter by it.
+            "loadable": true,
             "late_snapshot": self.has_late_snapshot(),
             "parts": self.manifest.parts.count(),
             "packed_snapshots": self.manifest.has_packed_snapshots(),

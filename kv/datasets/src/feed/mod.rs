@@ -16,7 +16,7 @@ use hollowcast_runtime::bus_metric;
 use hollowcast_runtime::feed::{DEFAULT_SNAPSHOT_EVERY, Feed, Health};
 use hollowcast_runtime::http::monitor;
 use hollowcast_runtime::metrics::Metrics;
-use hollowcast_runtime::producing::Outage;
+use hollowcast_runtime::producing::{Outage, RetentionConfiguration};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -26,6 +26,8 @@ use source::ClusterSource;
 
 /// The time between two requests for the topology.
 const PROBE: Duration = Duration::from_secs(1);
+/// The retention period if none is stated.
+const DEFAULT_RETENTION: Duration = Duration::from_secs(6 * 3600);
 
 /// Feeds a dataset, or stands by for another feed, until `shutdown` is cancelled. `connect` is repeated until the cluster answers.
 ///
@@ -50,7 +52,10 @@ pub async fn feed(
         message: String::new(),
         bus,
         state_dir: configuration.state_dir.clone(),
-        retention: configuration.retention.clone(),
+        retention: RetentionConfiguration {
+            default_age: Some(DEFAULT_RETENTION),
+            ..configuration.retention.clone()
+        },
         safeguards: None,
         health: Arc::clone(&health),
         shutdown,

@@ -1,0 +1,94 @@
+//! The object `retention/policy`, by which a dataset remembers what someone has stated about its retention.
+//!
+//! It is not signed, so it can only make retention keep more than its default.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde_json::{Value, json};
+
+use crate::error::{Error, ErrorKind, Result};
+use crate::identifiers::DatasetId;
+use crate::store::Dataset;
+
+const NAME: &str = "retention/policy";
+const LIMIT: u64 = 4096;
+
+/// The stored policy. The default applies where it states nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct StoredPolicy {
+    pub(super) versions: Option<u64>,
+    pub(super) max_age: Option<Duration>,
+    /// Whether a service has found much to delete with the default, so that services wait until a period is stated.
+    pub(super) awaits_period: bool,
+}
+
+impl StoredPolicy {
+    /// Reads the policy. One that an earlier dataset at this URL has left behind does not count.
+    pub(super) async fn read(dataset: &Dataset, id: DatasetId) -> Result<Option<Self>> {
+        let found = dataset.find_at(&dataset.path_of(NAME), LIMIT).await.map_err(Error::from);
+        let decoded = match found {
+            Ok(None) => return Ok(None),
+            Ok(Some(bytes)) => decode(&bytes),
+            Err(error) if error.is_loss() => None,
+            Err(error) => return Err(error),
+        };
+        let Some((owner, policy)) = decoded else {
+            let problem = format!(
+                "{dataset}/{NAME} is damaged, so the retention period is unknown and nothing is deleted; state it \
+                 again with `hollowcast retain URL --max-age TIME`"
+            );
+            return Err(Error::new(ErrorKind::Corrupt, problem));
+        };
+        Ok((owner == id.to_string()).then_some(policy))
+    }
+
+    pub(super) async fn write(self, dataset: &Dataset, id: DatasetId) -> Result<()> {
+        let max_age_ms = self.max_age.map(|age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
+        let object = json!({
+            "dataset": id.to_string(),
+            "versions": self.versions,
+            "max_age_ms": max_age_ms,
+            "awaits_period": self.awaits_period,
+        });
+        Ok(dataset.put_mirrored(&dataset.path_of(NAME), Bytes::from(object.to_string())).await?)
+    }
+
+    /// Gives the mirror `to` the policy of its source, if that has one.
+    pub(crate) async fn copy(from: &Dataset, to: &Dataset, id: DatasetId) -> Result<()> {
+        let Some(policy) = Self::read(from, id).await? else { return Ok(()) };
+        if Self::read(to, id).await.is_ok_and(|own| own == Some(policy)) {
+            return Ok(());
+        }
+        policy.write(to, id).await
+    }
+}
+
+/// Returns the id of the dataset, and its policy.
+fn decode(bytes: &[u8]) -> Option<(String, StoredPolicy)> {
+    let object: Value = serde_json::from_slice(bytes).ok()?;
+    let number = |name: &str| serde_json::from_value::<Option<u64>>(object.get(name)?.clone()).ok();
+    let policy = StoredPolicy {
+        versions: number("versions")?,
+        max_age: number("max_age_ms")?.map(Duration::from_millis),
+        awaits_period: object.get("awaits_period")?.as_bool()?,
+    };
+    Some((object.get("dataset")?.as_str()?.to_owned(), policy))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_form_is_read() {
+        let sample = br#"{"awaits_period":false,"dataset":"07","max_age_ms":7776000000,"versions":null}"#;
+        let policy =
+            StoredPolicy { max_age: Some(Duration::from_secs(90 * 24 * 3600)), ..StoredPolicy::default() };
+        assert_eq!(decode(sample), Some(("07".to_owned(), policy)));
+        assert_eq!(
+            decode(br#"{"awaits_period":false,"dataset":"07","max_age_ms":"90d","versions":null}"#),
+            None
+        );
+    }
+}
