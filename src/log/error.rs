@@ -274,11 +274,11 @@ impl RolloutError {
                     None => format!("nobody has declared version {newest} good"),
                 };
                 let compare = match served.is_none() {
-                    true => format!("export URL --version {newest}"),
-                    false => format!("diff URL {served} {newest}"),
+                    true => format!("hollowcast export URL --version {newest}"),
+                    false => format!("hollowcast diff URL {served} {newest}"),
                 };
                 Message::new(format!(
-                    "{who} at version {served}, because {reason}; check it with `hollowcast {compare}`, and if version {newest} is good, "
+                    "{who} at version {served}, because {reason}; check it with `{compare}`, and if version {newest} is good, "
                 )) + Advice::Unpin { ring: ring.clone(), version: *newest }
             }
             Self::Over(rollout) => Message::new(format!(

@@ -12,6 +12,7 @@ use crate::generated::keys_capnp::{Colour, by_enum, by_short, by_three, item};
 use crate::rules::fixture::Fixture;
 use crate::support::cities::{add, breaking_schema, later_schema, upsert};
 use crate::support::published;
+use crate::support::releases::release_newest;
 
 #[derive(Default)]
 struct Changes(Mutex<Vec<StateChange>>);
@@ -153,6 +154,7 @@ async fn a_consumer_stays_at_its_version_if_a_required_layout_changes_semantics_
     without_rivers.types.retain(|declared| declared.name != "River");
     producer.set_schema(Schema::from_declaration(&without_rivers).unwrap());
     published(producer.cycle_with(options, |writer| add(writer, &[(3, "Lima")])).await);
+    release_newest(&mut fixture.operator()).await;
     let refused = of_rivers.refresh().await.unwrap_err().to_string();
     assert!(refused.contains("version 5: the dataset has no type River"), "{refused}");
 }

@@ -43,7 +43,9 @@ fn a_rollback_lists_the_fields_that_came_later() {
         "{warnings}"
     );
     assert_eq!(quota(&sandbox)["filled"], false);
-    assert_eq!(publish(&sandbox, "", r#"{"id":2}"#, &[]).succeeds().stderr, "");
+    let held = publish(&sandbox, "", r#"{"id":2}"#, &[]);
+    assert!(held.code == 13 && !held.stderr.contains("quota"), "{held:?}");
+    sandbox.run("unpin", &["latest"]).succeeds();
 
     sandbox.run("rollback", &["2"]).succeeds();
     assert_eq!(quota(&sandbox)["filled"], true);

@@ -85,7 +85,7 @@ fn get_says_that_consumers_are_pinned_at_another_version() {
     assert_eq!(sandbox.run("get", &["EDDF"]).succeeds().stderr, "");
     sandbox.run("pin", &["1", "--message", "wrong names"]).succeeds();
     let expected = "consumers stay at version 1, pinned by ada@jobs-2: wrong names\n\
-        reading version 2, the newest; pass --version 1 to read theirs\n";
+        reading version 1, which consumers get; pass --version latest to read version 2\n";
     assert_eq!(sandbox.run("get", &["EDDF"]).succeeds().stderr, expected);
     assert_eq!(sandbox.run("get", &["EDDF", "--version", "1"]).stderr, "");
 }

@@ -184,9 +184,6 @@ mod busy {
     async fn a_service_keeps_an_old_history_until_a_period_is_stated_semantics_14() {
         use hollowcast::producer::CycleOptions;
 
-        use crate::support::RunResult;
-        use crate::support::waiting::WithDeadline;
-
         let sandbox = Sandbox::new();
         let dataset = Dataset::open(sandbox.dataset()).unwrap();
         let clock =
@@ -201,22 +198,19 @@ mod busy {
         }
         producer.stop().await;
         sandbox.publish("items.csv", "id,n\n1,1\n", &["--type=Item", "--key=id"]).succeeds();
-        let produce = |said: &str| {
-            let configuration =
-                "dataset = 'data/airports'\nsource.files = ['items.csv']\nhttp.listen = '127.0.0.1:0'";
-            sandbox.file("produce.toml", configuration);
-            let mut command = sandbox.program();
-            command.current_dir(sandbox.folder()).args(["produce", "--config=produce.toml", "--once"]);
-            RunResult::from(command.run_to_end()).fails(0, &[said]);
-            assert_eq!(sandbox.versions().last(), Some(&1));
-        };
-        produce("no retention period is stated");
-        let status = sandbox.run("status", &["--json"]).json();
-        assert_eq!(column(&status["findings"], "kind"), ["retention_unset"]);
+        let configuration =
+            "dataset = 'data/airports'\nsource.files = ['items.csv']\nhttp.listen = '127.0.0.1:0'";
+        sandbox.file("produce.toml", configuration);
+        let mut command = sandbox.program();
+        command.current_dir(sandbox.folder()).args(["produce", "--config=produce.toml"]);
+        let service = Service::spawn(&sandbox, "produce", &mut command);
+        service.logs("no retention period is stated");
+        let is_unset = || sandbox.run("status", &["--json"]).stdout.contains("retention_unset");
+        assert!(is_unset());
         sandbox.run("retain", &["--max-age=90d"]).succeeds();
-        produce("");
+        assert!(!is_unset());
         assert!(sandbox.run("retain", &[]).succeeds().stderr.contains("the newest within 2months"));
-        sandbox.run("status", &[]).succeeds();
+        assert_eq!(sandbox.versions().last(), Some(&1));
     }
 
     #[cfg(feature = "services")]
@@ -247,7 +241,7 @@ mod busy {
         }
         producer.stop().await;
 
-        let note = publish(3);
+        let note = sandbox.run("set", &["1", "n=3"]).succeeds().stderr;
         assert!(note.contains("of the 111 stored versions; schedule `hollowcast retain`"), "{note}");
         let status = sandbox.run("status", &["--json"]).succeeds().json();
         assert_eq!(column(&status["notes"], "kind"), ["retention_due"]);

@@ -202,7 +202,7 @@ mod busy {
             sandbox.run("publish", &[&[file.to_str().unwrap()], &new[..]].concat()).succeeds();
         }
         let help = sandbox.run("retain", &["--help"]).stdout;
-        assert!(help.contains("[default: 64]") && help.contains("[default: 7days]"), "{help}");
+        assert!(help.contains("[default: 64,") && help.contains("[default: 7days,"), "{help}");
         let all = sandbox.run("retain", &[]).succeeds();
         assert_eq!(all.stdout, "versions 1 to 6 are kept; nothing to delete\n");
         let options = ["--keep", "2", "--max-age", "0s"];

@@ -49,8 +49,8 @@ fn a_pipeline_fails_with_its_version_although_the_next_one_is_on_trial() {
     pipeline.logs("version 2 is rolling out to canary");
     pipeline.signal(Signal::STOP);
     sandbox.run("rollout back", &[]).succeeds();
-    publish(&sandbox, 3, &[])
-        .fails(0, &["version 3 is rolling out to canary; other rings stay at version 1"]);
+    publish(&sandbox, 3, &[]).fails(13, &["consumers do not get it"]);
+    sandbox.run("rollout start", &[]).succeeds();
     pipeline.signal(Signal::CONT);
     pipeline.logs("version 3 is rolling out");
     assert_eq!(pipeline.ends(), Some(8));
@@ -77,13 +77,11 @@ fn publish_tells_when_its_plan_is_not_followed() {
         sandbox.run("rollout start", &[]).succeeds();
     }
     sandbox.run("rollout back", &[]).succeeds();
-    publish(&sandbox, 4, &[])
-        .fails(0, &["3 versions in a row", "`hollowcast rollout start` releases version 4"]);
-    sandbox.run("get", &["a"]).fails(0, &["version 3 was aborted", "pass --version 1"]);
+    publish(&sandbox, 4, &[]).fails(13, &["later versions wait until a person releases one", "unpin URL 4"]);
+    sandbox.run("get", &["a"]).fails(0, &["version 3 was aborted", "reading version 1"]);
     sandbox.run("retain", &["--keep", "1", "--max-age", "1ms"]).fails(0, &["counts back from version 1"]);
-    sandbox
-        .run("set", &["a", "value=5", "--now"])
-        .fails(0, &["version 5 builds on version 3, which was aborted"]);
+    sandbox.run("set", &["a", "value=5", "--now"]).fails(13, &["--now ends no hold"]);
+    sandbox.run("unpin", &["5", "--now"]).succeeds();
     assert_eq!(rings(&sandbox), json!({"": 5}));
 }
 

@@ -309,7 +309,7 @@ fn a_rollback_names_the_fields_that_stay() {
     sandbox.publish("2.csv", "id,colour\n1,red\n", &[]).succeeds();
     let note = sandbox.run("rollback", &["1"]).succeeds().stderr;
     assert!(note.contains("version 3 no longer populates P.colour (it reads as null)"), "{note}");
-    sandbox.publish("3.csv", "id\n1\n2\n", &["--allow-missing"]).succeeds();
+    sandbox.publish("3.csv", "id\n1\n2\n", &["--allow-missing"]).fails(13, &["follow the rollback"]);
     assert!(!sandbox.run("rollback", &["2"]).succeeds().stderr.contains("no longer populates"));
 }
 

@@ -92,7 +92,9 @@ fn commands_continue_the_work_of_the_other_release() {
         second.run("rollback", &["1"]).succeeds();
         both_read(&airports(ROWS, 1));
         let wider = "icao,name,elevation,country\nEDDF,Frankfurt,364,DE\n";
-        first.publish("wider.csv", wider, &["--allow-shrink"]).succeeds();
+        // Unlike release 0.2.4, this one would hold the version back by itself.
+        first.publish("wider.csv", wider, &["--allow-shrink", "--hold-back"]).succeeds();
+        second.run("unpin", &[]).succeeds();
         second.run("snapshot", &[]).succeeds();
         first.run("retain", &["--keep", "1", "--max-age", "0s"]).succeeds();
         assert_eq!(second.versions(), [5]);

@@ -96,6 +96,7 @@ async fn a_version_can_be_held_back_or_rolled_out() {
     let held = CycleOptions { hold_back: Some("look first".into()), ..CycleOptions::default() };
     published(build_with(&mut driver, &dataset, held, &named(0..9, "two")).await);
     assert_eq!(targets(&driver), [1, 1]);
+    fixture.operator().unpin("").await.unwrap();
     let staging = Staging::Plan("canary:10m,100%".parse().unwrap());
     published(
         build_with(
@@ -106,7 +107,7 @@ async fn a_version_can_be_held_back_or_rolled_out() {
         )
         .await,
     );
-    assert_eq!(targets(&driver), [3, 1]);
+    assert_eq!(targets(&driver), [3, 2]);
 }
 
 #[tokio::test(start_paused = true)]

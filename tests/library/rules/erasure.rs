@@ -18,6 +18,7 @@ use tokio::time::sleep;
 use super::fixture::{Events, Fixture, grow};
 use super::store::Answer;
 use crate::support::cities::{add, add_many, cities, delete, schema, upsert};
+use crate::support::releases::release_newest;
 use crate::support::{newest_entry, published};
 
 const MARK: &str = "Zqxjkvw";
@@ -119,6 +120,7 @@ async fn a_purge_spares_what_a_stopped_consumer_needs_semantics_14_24() {
     drop(on_host(&fixture).ring("erased").start().await.unwrap());
     delete_marked_city(&mut producer).await;
     delete_history(&fixture).await;
+    assert!(is_on_host(&fixture));
     let oldest_kept = cities(&on_host(&fixture).ring("stopped").start().await.unwrap().read());
     grow(&mut producer, 1).await;
     fixture.snapshot_builder().build(None).await.unwrap();
@@ -126,7 +128,6 @@ async fn a_purge_spares_what_a_stopped_consumer_needs_semantics_14_24() {
     let events = Arc::new(Events::default());
     let running = on_host(&fixture).listener(events.clone()).start().await.unwrap();
     assert_eq!(events.refreshes()[0].blobs, 1, "it has a snapshot of its own");
-    assert!(is_on_host(&fixture));
     sleep(STATED).await;
     assert!(!is_on_host(&fixture));
     drop(running);
@@ -241,6 +242,7 @@ async fn objections_and_refusals_are_deleted_with_their_versions_semantics_14() 
 
     let now = CycleOptions { staging: Staging::Now, ..CycleOptions::default() };
     published(producer.incremental_with(now, |writer| delete(writer, MARKED)).await);
+    release_newest(&mut fixture.operator()).await;
     producer.record_refusal("later".to_owned(), Vec::new()).await;
     delete_history(&fixture).await;
     assert_eq!(Refusal::newest(&fixture.dataset(), 9).await.unwrap()[0].message, "later");

@@ -5,6 +5,7 @@ use std::time::Duration;
 use hollowcast::announce::InProcessBus;
 use hollowcast::consumer::RefreshRoute;
 use hollowcast::producer::{CycleOptions, CycleOutcome};
+use hollowcast::rollout::Staging;
 use hollowcast::{ErrorKind, Producer, Version};
 
 use super::fixture::{Fixture, grow};
@@ -74,7 +75,8 @@ async fn a_ring_is_pinned_on_its_own_semantics_21_r8() {
     assert_eq!(everyone.refresh().await.unwrap().to.0, 3);
     fixture.operator().pin("", Version(1), "hold").await.unwrap();
     assert_eq!((canary.refresh().await.unwrap().to.0, everyone.refresh().await.unwrap().to.0), (2, 1));
-    fixture.operator().unpin("canary").await.unwrap();
+    assert_eq!(fixture.operator().unpin("canary").await.unwrap_err().kind(), ErrorKind::Conflict);
+    fixture.operator().unpin_at("canary", Version(3), Staging::ByPolicy).await.unwrap();
     assert_eq!((canary.refresh().await.unwrap().to.0, everyone.refresh().await.unwrap().to.0), (3, 1));
 }
 

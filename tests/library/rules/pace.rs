@@ -103,6 +103,9 @@ async fn a_take_back_is_not_paced_even_if_the_next_rollout_hides_it() {
         assert_eq!(version_after(1, &consumer).await, 2);
         world.operator.take_back("bad").await.unwrap();
         grow(&mut world.producer, later_versions).await;
+        if later_versions > 0 {
+            world.operator.start_rollout(None).await.unwrap();
+        }
         assert_eq!(version_after(1, &consumer).await, expected);
     }
 }

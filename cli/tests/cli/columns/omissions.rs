@@ -47,7 +47,9 @@ fn a_new_omission_makes_a_version_and_outlasts_a_rollback() {
     sandbox.run("set", &["1", "price=6"]).succeeds();
     sandbox.run("rollback", &["1"]).succeeds();
     sandbox.run("retain", &["--keep=1", "--max-age=0s"]).succeeds();
-    stays_private(&sandbox, 7, &[]);
+    sandbox.publish("7.csv", "id,price,cost\n1,7,3\n", &[]).fails(13, &["left out of Item: cost;"]);
+    sandbox.run("unpin", &["latest"]).succeeds();
+    stays_private(&sandbox, 8, &[]);
 }
 
 #[test]
@@ -84,7 +86,8 @@ fn a_published_column_is_omitted_as_a_loss() {
     sandbox
         .run("rollback", &["1"])
         .fails(0, &["version 1 has the values of Item.cost, which the dataset omits"]);
-    sandbox.publish("1.csv", all, &[]).succeeds();
+    sandbox.publish("1.csv", all, &[]).fails(13, &[]);
+    sandbox.run("unpin", &["latest"]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'price':5,'cost':null}");
 }
 

@@ -59,6 +59,7 @@ async fn waiting_outlasts_a_running_rollout_but_no_other_semantics_16() {
         wait().await.unwrap().unwrap_err().to_string().contains("ops aborted the rollout of a newer version")
     );
     world.publish().await;
+    world.operator().start_rollout(None).await.unwrap();
     world.operator().promote("").await.unwrap();
     assert_eq!(wait().await.unwrap().unwrap().len(), 3);
 }
