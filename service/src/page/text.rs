@@ -93,7 +93,10 @@ fn is_invisible(character: char) -> bool {
 /// commands become code, and all other backticks stay as they are.
 pub(super) fn message(text: &str) -> Markup {
     let mut escaped = html! { (text) }.into_string();
-    for name in ["publish", "unpin", "rollout back", "hollowcast retain", "hollowcast verify"] {
+    let names = ["publish", "unpin", "rollout back", "hollowcast retain", "hollowcast verify"];
+    let is_release =
+        |part: &&str| part.strip_prefix("unpin URL ").is_some_and(|it| it.parse::<u64>().is_ok());
+    for name in names.into_iter().chain(text.split('`').filter(is_release)) {
         escaped = escaped.replace(&format!("`{name}`"), &format!("<code>{name}</code>"));
     }
     html! { bdi { (PreEscaped(escaped)) } }
@@ -132,6 +135,10 @@ mod tests {
         assert_eq!(
             message("pinned (a ` b); run `unpin`").into_string(),
             "<bdi>pinned (a ` b); run <code>unpin</code></bdi>"
+        );
+        assert_eq!(
+            message("a ` b; run `unpin URL 3`, not `unpin URL <x>`").into_string(),
+            "<bdi>a ` b; run <code>unpin URL 3</code>, not `unpin URL &lt;x&gt;`</bdi>"
         );
     }
 }
