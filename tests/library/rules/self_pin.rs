@@ -10,6 +10,7 @@ use super::fixture::{Events, Fixture, grow};
 use super::store::Answer;
 use crate::support::cities::{cities, city_map};
 use crate::support::published;
+use crate::support::releases::release_newest;
 
 const FIRST: [(u32, &str); 2] = [(1, "Rome"), (2, "Oslo")];
 
@@ -47,7 +48,7 @@ async fn a_pinned_consumer_ignores_the_target_of_the_log_semantics_21_r9() {
     let released = consumer.unpin().await.unwrap();
     assert_eq!((released.from.0, released.to.0, released.pinned), (3, 2, None));
     assert_eq!((consumer.pinned(), consumer.unpin().await.unwrap().route), (None, None));
-    fixture.operator().unpin("").await.unwrap();
+    release_newest(&mut fixture.operator()).await;
     assert_eq!(consumer.refresh().await.unwrap().to.0, 6);
     assert_eq!(consumer.read().fingerprint(), producer.state().fingerprint());
 }

@@ -8,7 +8,7 @@ use hollowcast::{ErrorKind, Producer, Version};
 
 use super::fixture::{Fixture, grow};
 use super::store::Answer;
-use crate::support::cities::upsert;
+use crate::support::cities::{add, schema, upsert};
 
 /// Publishes a version in a rollout, and takes it back.
 async fn abort(fixture: &Fixture, producer: &mut Producer) {
@@ -21,7 +21,9 @@ async fn abort(fixture: &Fixture, producer: &mut Producer) {
 /// Returns the number of requests of an incident, after so many finished rollouts.
 async fn requests_after(rollouts: u32) -> usize {
     let fixture = Fixture::new();
-    let mut producer = fixture.producer_with(&[(1, "Rome")]).await;
+    // The cost of a pin depends on the snapshots next to its version, so they are the same at any age.
+    let mut producer = fixture.producer_builder(schema()).snapshot_every(1).start().await.unwrap();
+    producer.cycle(|writer| add(writer, &[(1, "Rome")])).await.unwrap();
     let mut operator = fixture.operator();
     operator.set_policy(Some("canary:1h,100%".parse().unwrap())).await.unwrap();
     for _ in 0..rollouts {
