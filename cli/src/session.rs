@@ -82,7 +82,7 @@ impl Session {
             Some(name) => Some(resolve(&chain, name).await?),
             None => served_version(chain.entry())?,
         };
-        Ok(self.loader.load(&chain, version, None).await?)
+        Ok(self.loader.load(&chain, version, None).await?.for_reading())
     }
 }
 
