@@ -87,7 +87,7 @@ async fn pin_and_rollback_take_effect_but_fail_if_a_named_consumer_needs_a_lost_
         until(|| (quota(&sandbox)["readers"] == json!(["shop"])).then_some(()).ok_or_else(String::new));
         sandbox.run("pin", &["2"]).succeeds();
         sandbox.run("pin", &["1"]).fails(12, &["shop will refuse version 1", "Item.quota", "optional"]);
-        sandbox.run("unpin", &[]).succeeds();
+        sandbox.run("unpin", &["2"]).succeeds();
         sandbox.run("rollback", &["1"]).fails(12, &["shop will refuse version 3", "Item.quota"]);
         assert_eq!(sandbox.run("get", &["1"]).json()["quota"], Value::Null);
     });

@@ -201,7 +201,7 @@ mod busy {
             let new = ["--type", "Airport", "--key", "icao"];
             sandbox.run("publish", &[&[file.to_str().unwrap()], &new[..]].concat()).succeeds();
         }
-        let help = sandbox.run("retain", &["--help"]).stdout;
+        let help = sandbox.run("retain", &["--help"]).stdout.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(help.contains("[default: 64,") && help.contains("[default: 7days,"), "{help}");
         let all = sandbox.run("retain", &[]).succeeds();
         assert_eq!(all.stdout, "versions 1 to 6 are kept; nothing to delete\n");
