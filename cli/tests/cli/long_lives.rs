@@ -193,11 +193,13 @@ mod busy {
         let mut producer = builder.memory(Memory::Heap).start().await.unwrap();
         for version in 1..=100 {
             let tags = [("number".to_owned(), version.to_string())].into();
-            let options = CycleOptions { tags, allow_empty: true, snapshot: true, ..CycleOptions::default() };
+            let options =
+                CycleOptions { tags, publish_tags: true, snapshot: true, ..CycleOptions::default() };
             producer.cycle_with(options, |_| Ok(())).await.unwrap();
         }
         producer.stop().await;
         sandbox.publish("items.csv", "id,n\n1,1\n", &["--type=Item", "--key=id"]).succeeds();
+        assert_eq!(sandbox.versions()[0], 101);
         let configuration =
             "dataset = 'data/airports'\nsource.files = ['items.csv']\nhttp.listen = '127.0.0.1:0'";
         sandbox.file("produce.toml", configuration);

@@ -1,6 +1,7 @@
 //! A reader is told of the fields of its structs that a version does not fill, and keeps its key.
 
-use hollowcast::{Consumer, Record, Result, Store, Version};
+use hollowcast::rollout::Staging;
+use hollowcast::{Consumer, Operator, Record, Result, Store, Version};
 
 use crate::{Fixture, assert_refused};
 
@@ -107,6 +108,9 @@ async fn a_number_that_nobody_wrote_is_null_or_an_error_semantics_38() -> Result
 
     // The records stay the same, but now someone has written the 0.
     fixture.publish().all(&[Flag { id: 1, regions: Vec::new(), size: None, unread: 0 }]).await?;
+    let mut operator = Operator::new(&fixture.0, "ops");
+    let newest = Version(takes.read().version().0 + 1);
+    operator.unpin_at("", newest, Staging::ByPolicy).await?;
     needs.refresh().await?;
     takes.refresh().await?;
     assert_eq!(needs.read().get::<Needs>(1)?.unwrap().unread, 0);

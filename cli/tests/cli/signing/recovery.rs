@@ -52,9 +52,11 @@ fn versions_that_retention_has_deleted_stay_deleted() {
     site.publish("Fourth", &["--snapshot-every", "1"]);
     site.publish("Fifth", &[]);
     let good = site.last_entry();
-    site.retain();
+    // An erasure would also replace the snapshot that this entry needs.
+    site.run(&OWNER, "retain", &["--keep", "2", "--max-age", "0s"]).succeeds();
     site.publish("Bad", &[]);
     site.run(&OWNER, "sign", &["--from", &good, "--yes"]).succeeds();
+    assert_eq!(site.sandbox.versions().last(), Some(&4));
     site.ends_well("Fifth");
 }
 

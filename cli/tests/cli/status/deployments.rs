@@ -56,12 +56,12 @@ fn a_replaced_consumer_with_trouble_stays_a_finding() {
 
 #[test]
 fn silence_on_a_withdrawn_version_stays_a_finding_after_the_correction() {
-    for (verb, rest) in [("pin", &["2"][..]), ("rollout back", &[])] {
+    for (verb, rest, status) in [("pin", &["2"][..], 0), ("rollout back", &[], 13)] {
         let sandbox = two_versions();
         rename(&sandbox, "Bad", &["--plan=100%:1h"]).succeeds();
         leave_report(&sandbox, "old-a", 3, None);
         sandbox.run(verb, rest).succeeds();
-        rename(&sandbox, "Good", &[]).succeeds();
+        assert_eq!(rename(&sandbox, "Good", &[]).code, status);
         sandbox.run("unpin", &["latest", "--now"]).succeeds();
         leave_report(&sandbox, "new-a", 0, None);
         finds(&sandbox, &[], &["consumer_silent"], 9);
