@@ -197,6 +197,7 @@ pub mod omitted {
 }
 
 pub mod producer {
+    pub use crate::producer::gate::{Caveats, SourceKind, builder_methods};
     pub use crate::producer::remembered::Remembered;
     pub use crate::producer::standby::StandbyListener;
     pub use crate::producer::validate::{RangeValidator, Scope};
@@ -291,8 +292,8 @@ pub mod tools {
 
 pub mod unfilled {
     pub use crate::unfilled::{
-        FieldsByType, Guard, Loss, Need, NextVersion, StoredField, UNFILLED, field_type, fields_among,
-        fields_of, filled_fields, names_type, refused_losses,
+        AllowMissing, FieldNames, FieldsByType, Loss, Need, NextVersion, StoredField, UNFILLED, field_type,
+        fields_among, fields_of, filled_fields, names_type, refused_losses,
     };
 }
 

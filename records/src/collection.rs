@@ -3,10 +3,10 @@
 use std::ffi::OsStr;
 
 use futures::future::BoxFuture;
-use hollowcast::advice::{Advice, command_line};
+use hollowcast::advice::Advice;
 use hollowcast::internal::derive::{Description, continued};
-use hollowcast::internal::fleet::Demand;
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::builder_methods;
 use hollowcast::producer::{CycleOptions, CycleOutcome, ProducerBuilder, Writer};
 use hollowcast::record::Keyed;
 use hollowcast::{Dataset, Producer, Result, Schema, Version};
@@ -71,15 +71,16 @@ impl Publish {
         self
     }
 
-    /// Allows a version that removes more than half of the keys, or all of them.
+    /// Allows a version that removes more than 10 % of the keys, or all of them.
     pub fn allow_shrink(mut self) -> Self {
         (self.checks.allow_shrink, self.cycle.allow_empty) = (true, true);
         self
     }
 
-    /// Allows a struct without a stored field that cannot be null. Consumers that need the field then refuse the version.
+    /// Allows a struct that lacks any stored fields. Consumers that need such a field then refuse the version.
     ///
-    /// Only the version that loses the field needs this.
+    /// Only the version that loses the field needs this. To accept just one field, or a rename or a field that has only nulls, name it with
+    /// [`ProducerBuilder::allow_missing`] in [`Publish::producer`].
     pub fn allow_missing(self) -> Self {
         Self { allow_missing: true, ..self }
     }
@@ -91,7 +92,7 @@ impl Publish {
 
     /// Publishes `records` as all records of their type, and releases the dataset. Other types stay as they are.
     ///
-    /// The version that adds the type logs a warning with the others, in case that the struct was renamed.
+    /// The version that adds the type needs [`ProducerBuilder::keep_type`] for each of the others, because the struct may have been renamed.
     ///
     /// # Errors
     /// `Invalid` if a record does not fit the stored type, or breaks a stored rule. `Conflict` if another producer
@@ -115,12 +116,14 @@ impl Publish {
         add: &(dyn Fn(&Writer) -> Result<()> + Sync),
     ) -> Result<CycleOutcome> {
         let Self { producer, mut cycle, checks, allow_missing, replace_type } = self;
-        let publisher = Publisher::new(InputOptions::default()).checks(checks).wording(wording);
+        let publisher = Publisher::new(InputOptions { allow_missing, ..InputOptions::default() })
+            .for_structs()
+            .checks(checks)
+            .wording(wording);
         let mut standby = publisher.stand_by(*producer?)?;
         if let Some(newest) = standby.newest().await? {
             publisher.refuse_fed(newest)?;
         }
-        let dataset = standby.dataset().clone();
         let mut producer = standby.start().await?;
         let published = async {
             let newest = producer.state();
@@ -134,15 +137,12 @@ impl Publish {
             cycle.drop_types.extend(replace_type.then(|| own.name.to_owned()));
             let schema =
                 continued(&newest.schema().without_types(&cycle.drop_types)?, &own, &Schema::default())?;
-            producer.set_derived_schema(schema, &own, allow_missing)?;
+            producer.set_derived_schema(schema, &own)?;
             producer.cycle_with(cycle, add).await
         };
         let outcome = Box::pin(published).await;
         Box::pin(producer.stop()).await;
-        match outcome {
-            Err(error) => Err(Box::pin(Demand::name_in(error, &dataset)).await),
-            published => published,
-        }
+        outcome
     }
 }
 
@@ -154,6 +154,6 @@ fn wording(advice: &Advice) -> String {
         | Advice::DropTypeOrAcceptBreak(_)
         | Advice::ColumnType { .. } => "call `replace_type`".into(),
         Advice::WaitOrTakeOver => "try again when it has stopped".into(),
-        other => command_line(other),
+        other => builder_methods(other),
     }
 }

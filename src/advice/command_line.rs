@@ -48,9 +48,9 @@ fn words(advice: &Advice) -> Words {
         Advice::AddKey(name) => format!("publish all records with --drop-type {name} and --key").into(),
         Advice::Adopt => "run `hollowcast sign URL --adopt`".into(),
         Advice::AllowEmpty => "allow empty types (`--allow-empty`)".into(),
-        Advice::AllowMissing => Words::Option("--allow-missing", None),
-        Advice::AllowMissingOrDropType(name) => {
-            format!("pass --allow-missing to store null, or --drop-type {name} to remove their fields").into()
+        Advice::AllowMissing(fields) => {
+            let flags = fields.iter().map(|field| format!(" --allow-missing={}", quoted(field)));
+            flags.fold("pass".to_owned(), |words, flag| words + &flag).into()
         }
         Advice::AllowShrink => Words::Option("--allow-shrink", None),
         Advice::AllRows => Words::Option("--all-rows", None),
@@ -76,11 +76,9 @@ fn words(advice: &Advice) -> Words {
         Advice::InlineComments => Words::Option("--inline-comments", None),
         Advice::JsonNull(word) => pass("--json-null", word),
         Advice::KeepHiddenDates => Words::Option("--keep-hidden-dates", None),
+        Advice::KeepType(name) => format!("pass --keep-type={name}, or --drop-type={name} to remove it").into(),
         Advice::MaskHostBits => Words::Option("--mask-host-bits", None),
-        Advice::MergeOrAllowMissing => {
-            "pass --merge instead of --upsert to keep the stored values, or --allow-missing to store null"
-                .into()
-        }
+        Advice::Merge => "pass --merge instead of --upsert".into(),
         Advice::NamePlan => "name a plan, such as `--plan canary:10m,100%`".into(),
         Advice::Names => "name the columns with --names".into(),
         Advice::NewColumn => Words::Option("--new-column", None),

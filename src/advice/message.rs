@@ -7,12 +7,12 @@ use super::{Advice, Term, Wording, command_line, escaped};
 use crate::error::Classify;
 
 /// The text of an error or a notice. `+` appends facts, advice, or another message.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Message {
     parts: Vec<Part>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Part {
     text: String,
     /// The advice that `text` words; `None` for facts, which may contain the user's data.

@@ -49,10 +49,8 @@ pub enum Advice {
     Adopt,
     /// Allow a type without records.
     AllowEmpty,
-    /// Allow records without all fields.
-    AllowMissing,
-    /// Allow records without all fields, or replace this type. The words state both purposes.
-    AllowMissingOrDropType(String),
+    /// Accept that these fields lose their values. Each may follow `TYPE=`.
+    AllowMissing(Vec<String>),
     /// Allow a version that removes many keys.
     AllowShrink,
     /// Take every row of a table for a record.
@@ -103,10 +101,12 @@ pub enum Advice {
     JsonNull(String),
     /// Keep the date of a cell that a sheet shows as a time.
     KeepHiddenDates,
+    /// Leave this type as it is, although the producer does not write it.
+    KeepType(String),
     /// Clear the host bits of networks.
     MaskHostBits,
-    /// Merge records instead of replacing them, or allow records without all fields. The words state both purposes.
-    MergeOrAllowMissing,
+    /// Merge records instead of replacing them.
+    Merge,
     /// Name the plan of the rollout that is to begin.
     NamePlan,
     /// State the names of the columns of a table.

@@ -25,6 +25,7 @@
 //!   host                                    the random name of a host whose system calls it `localhost`
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
 //!   origins/<hash of a URL>.retired         the dataset at that URL was deleted
+//!   origins/<hash of a URL>.omitted         the columns that the dataset at that URL omits
 //!   origins/<hash of a URL>.purged          the floor up to which its versions were purged
 //!   signed/                                 the same folders for processes with keys, with digests as the names of sections
 //!          positions/<hash of a URL>        the last log entry that the host has accepted

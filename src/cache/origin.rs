@@ -1,16 +1,18 @@
 //! The id of the dataset at a URL. Without it, a consumer that starts without a network does not know which served state belongs to its dataset.
 //!
 //! A file in `origins/` is one line: the dataset id, a space, and the URL. An empty file with the extension `retired` marks a deleted dataset.
-//! One with the extension `purged` has the id and the floor of the last complete purge.
+//! One with the extension `purged` has the id and the floor of the last complete purge. One with the extension `omitted` has
+//! the columns that the dataset omits, so that a producer does not publish them if the dataset vanishes from its store.
 
 use std::ffi::OsStr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use super::error::if_usable;
 use super::signed::SIGNED;
 use super::{CacheError, StateDirectory};
 use crate::identifiers::{ContentHash, DatasetId, Version};
+use crate::schema::FieldsByType;
 use crate::store::{Dataset, Store};
 
 impl StateDirectory {
@@ -56,13 +58,31 @@ impl StateDirectory {
 
     /// Records that a retired dataset was loaded from the store again.
     pub fn note_restored(&self, dataset: &Dataset) -> Result<(), CacheError> {
-        let path = self.retired_path(dataset);
-        match fs::remove_file(&path) {
-            Err(source) if source.kind() != io::ErrorKind::NotFound => {
-                Err(CacheError::io("remove", &path, source))
-            }
-            _ => Ok(()),
+        remove_if_present(&self.retired_path(dataset))
+    }
+
+    /// Returns the columns that the dataset at `url` omitted when this host last published it.
+    pub(crate) fn omissions_at(&self, url: &str) -> Result<FieldsByType, CacheError> {
+        let path = self.omitted_path(url);
+        let content = if_usable("read", &path, fs::read_to_string(&path))?;
+        Ok(content.as_deref().and_then(FieldsByType::from_json).unwrap_or_default())
+    }
+
+    /// Records the columns that the dataset at `url` omits.
+    pub(crate) fn note_omissions_at(&self, url: &str, columns: &FieldsByType) -> Result<(), CacheError> {
+        let path = self.omitted_path(url);
+        if !columns.has_fields() {
+            return remove_if_present(&path);
         }
+        if self.omissions_at(url)? == *columns {
+            Ok(())
+        } else {
+            self.write_file(&path, columns.to_json().as_bytes())
+        }
+    }
+
+    fn omitted_path(&self, url: &str) -> PathBuf {
+        self.origin_path(url).with_extension("omitted")
     }
 
     /// Tells whether the versions of the dataset at `url` were purged up to `floor`.
@@ -111,6 +131,15 @@ impl StateDirectory {
 
     fn origin_path(&self, url: &str) -> PathBuf {
         self.path().join("origins").join(ContentHash::of(url.as_bytes()).to_string())
+    }
+}
+
+fn remove_if_present(path: &Path) -> Result<(), CacheError> {
+    match fs::remove_file(path) {
+        Err(source) if source.kind() != io::ErrorKind::NotFound => {
+            Err(CacheError::io("remove", path, source))
+        }
+        _ => Ok(()),
     }
 }
 

@@ -130,12 +130,6 @@ impl Demand {
         self.readers.iter().filter(is_open).map(|reader| &reader.program[..]).collect()
     }
 
-    /// Tells whether anybody may read one of `fields`.
-    #[must_use]
-    pub fn may_include(&self, fields: &FieldsByType) -> bool {
-        self.failure.is_some() || !self.undeclared().is_empty() || !self.uses(fields).is_empty()
-    }
-
     /// Says who reads `fields`. Returns `None` if no consumer reports.
     #[must_use]
     pub fn describe(&self, fields: &FieldsByType) -> Option<String> {

@@ -7,12 +7,11 @@ use crate::schema::FieldsByType;
 
 /// The fields that a version does not fill. Nothing is known about a type that the list lacks.
 pub const UNFILLED: ListTag = ListTag(Manifest::UNWRITTEN_TAG);
-/// The omitted columns: all, those that the files no longer have, and those that no file has had yet.
-pub(crate) const OMITTED: [ListTag; 3] = [
-    ListTag("hollowcast.omitted"),
-    ListTag("hollowcast.omitted_dropped"),
-    ListTag("hollowcast.omitted_unseen"),
-];
+/// The omitted columns.
+pub(crate) const OMITTED: ListTag = ListTag("hollowcast.omitted");
+/// The lists of omitted columns that only manifests of release 0.2.4 have.
+pub(crate) const FORMER: [ListTag; 2] =
+    [ListTag("hollowcast.omitted_dropped"), ListTag("hollowcast.omitted_unseen")];
 /// How the tables of a type are written: their words for null, and the spellings of their numbers and dates.
 pub(crate) const SPELLINGS: [ListTag; 2] = [ListTag("hollowcast.nulls"), ListTag("hollowcast.spellings")];
 

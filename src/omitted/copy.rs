@@ -31,9 +31,9 @@ pub(crate) async fn read(dataset: &Dataset, id: DatasetId) -> Result<Omissions> 
 
 /// Stores the copy, unless the store has the same.
 pub(crate) async fn write(dataset: &Dataset, id: DatasetId, omissions: &Omissions) -> Result<()> {
-    let Omissions { columns, dropped, unseen, .. } = omissions;
+    // Release 0.2.4 takes a copy without the last two members for damaged.
     let copy =
-        json!({"dataset": id.to_string(), "columns": columns.0, "dropped": dropped.0, "unseen": unseen.0});
+        json!({"dataset": id.to_string(), "columns": omissions.columns.0, "dropped": {}, "unseen": {}});
     let (path, bytes) = (dataset.path_of(NAME), Bytes::from(copy.to_string()));
     if !dataset.find_at(&path, LIMIT).await.is_ok_and(|stored| stored.as_ref() == Some(&bytes)) {
         dataset.put_mirrored(&path, bytes).await?;
@@ -45,7 +45,6 @@ pub(crate) async fn write(dataset: &Dataset, id: DatasetId, omissions: &Omission
 fn decode(bytes: &[u8]) -> Option<(String, Omissions)> {
     let mut members: BTreeMap<String, Value> = serde_json::from_slice(bytes).ok()?;
     let owner = members.get("dataset")?.as_str()?.to_owned();
-    let mut list = |name| serde_json::from_value(members.remove(name)?).ok().map(FieldsByType);
-    let (columns, dropped, unseen) = (list("columns")?, list("dropped")?, list("unseen")?);
-    Some((owner, Omissions { columns, dropped, unseen, ..Omissions::default() }))
+    let columns = FieldsByType(serde_json::from_value(members.remove("columns")?).ok()?);
+    Some((owner, Omissions { columns, ..Omissions::default() }))
 }

@@ -14,10 +14,6 @@ use crate::schema::FieldsByType;
 pub struct Omissions {
     /// All of them. A type stays listed after its last omission has ended, so that no old copy counts again.
     pub columns: FieldsByType,
-    /// Those that the files once had, and no longer have.
-    pub dropped: FieldsByType,
-    /// Those that no file has had yet.
-    pub unseen: FieldsByType,
     /// The cells of tables that stand for null, as `WORD` or `COLUMN=WORD`. The copy does not have them.
     pub nulls: FieldsByType,
     /// The decimal marks and date patterns of columns, as `COLUMN=SPELLING`. The copy does not have them.
@@ -25,35 +21,17 @@ pub struct Omissions {
 }
 
 impl Omissions {
-    /// Returns the columns that the next files should have.
-    #[must_use]
-    pub fn expected(&self) -> FieldsByType {
-        self.columns.without(&self.dropped).without(&self.unseen)
-    }
-
-    /// Tells whether `tag` has a part of the lists.
-    fn owns(tag: &str) -> bool {
-        OMITTED.iter().any(|list| list.owns(tag))
-    }
-
     /// Reads the tags of a manifest.
     pub(crate) fn read(tags: &Tags) -> Self {
-        let [columns, dropped, unseen] = OMITTED.map(|list| list.read(tags));
         let [nulls, spellings] = SPELLINGS.map(|list| list.read(tags));
-        Self { columns, dropped, unseen, nulls, spellings }
+        Self { columns: OMITTED.read(tags), nulls, spellings }
     }
 
-    /// Replaces the lists in the tags of a manifest. If they do not fit, it has none, and the copy counts.
-    pub(crate) fn write(&self, tags: &mut Tags) {
-        let lists = [&self.columns, &self.dropped, &self.unseen];
-        if !OMITTED.iter().zip(lists).all(|(tag, list)| tag.write(list, tags)) {
-            tags.retain(|tag, _| !Self::owns(tag));
-        }
-        for (tag, list) in SPELLINGS.iter().zip([&self.nulls, &self.spellings]) {
-            if !tag.write(list, tags) {
-                tracing::warn!("the version has no room for the tag {}, so the dataset forgets it", tag.0);
-            }
-        }
+    /// Replaces the lists in the tags of a manifest. Returns false if the words for null or the spellings do not fit.
+    pub(crate) fn write(&self, tags: &mut Tags) -> bool {
+        // If the columns do not fit, their copy counts.
+        let _fits = OMITTED.write(&self.columns, tags);
+        SPELLINGS.iter().zip([&self.nulls, &self.spellings]).all(|(tag, list)| tag.write(list, tags))
     }
 
     /// Tells whether nothing was ever omitted, as far as these lists know.
@@ -62,11 +40,7 @@ impl Omissions {
     }
 
     /// Tells whether the change from `before` must be stored even if no record changes.
-    ///
-    /// That a column was dropped can wait: until then, writers are only more careful.
     pub(crate) fn needs_version(&self, before: &Self) -> bool {
-        !self.columns.iter().eq(before.columns.iter())
-            || !self.nulls.iter().eq(before.nulls.iter())
-            || self.expected().without(&before.expected()).has_fields()
+        !self.columns.iter().eq(before.columns.iter()) || !self.nulls.iter().eq(before.nulls.iter())
     }
 }

@@ -3,9 +3,10 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use super::gate::{Caveats, Consent, KnownOmissions, SourceKind, builder_methods};
 use super::stored_rules::StoredRules;
 use super::{CycleListener, DEFAULT_SNAPSHOT_EVERY, Producer, RuleCompiler, Standby, Validator};
-use crate::advice::{Wording, command_line};
+use crate::advice::Wording;
 use crate::announce::Bus;
 use crate::cache::precedence::StoreStateSettings;
 use crate::cache::{Memory, Spool, StateDirectoryOptions};
@@ -20,7 +21,7 @@ use crate::part::Part;
 use crate::progress::Progress;
 use crate::schema::Schema;
 use crate::store::{Dataset, Writers};
-use crate::unfilled::FieldsByType;
+use crate::unfilled::{AllowMissing, FieldsByType};
 use crate::workers;
 
 /// The settings of a [`Producer`]. All of them have defaults.
@@ -40,7 +41,6 @@ pub struct ProducerBuilder {
 }
 
 /// The settings that a producer needs while it runs.
-#[expect(clippy::struct_excessive_bools, reason = "independent switches")]
 pub(super) struct Settings {
     pub(super) schema: Schema,
     pub(super) takeover: TakeoverPolicy,
@@ -62,14 +62,13 @@ pub(super) struct Settings {
     pub(super) rules: StoredRules,
     /// The fields of `schema` that the records lack.
     pub(super) lacking: FieldsByType,
-    /// The types whose records may lack further fields.
-    pub(super) uncertain_types: Vec<String>,
+    pub(super) caveats: Box<Caveats>,
+    pub(super) source: SourceKind,
+    pub(super) consent: Box<Consent>,
     /// The columns that files leave out; `None` for those of the newest version.
     pub(super) omissions: Option<crate::omitted::Omissions>,
-    pub(super) known_omissions: Option<super::omitted_columns::KnownOmissions>,
-    /// Whether `lacking` comes from declarations.
-    pub(super) declares_fields: bool,
-    /// Tells the user of a loss of fields.
+    pub(super) known_omissions: KnownOmissions,
+    /// Tells the user of a problem that does not stop the cycle.
     pub(super) warn: Arc<dyn Fn(&str) + Send + Sync>,
     /// Whether any change of the schema justifies a version.
     pub(super) publishes_schema: bool,
@@ -79,11 +78,6 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    /// Returns the validators of the program, and those of the stored rules.
-    pub(super) fn all_validators(&self) -> Vec<Arc<dyn Validator>> {
-        self.validators.iter().chain(&self.rules.validators).cloned().collect()
-    }
-
     pub(super) fn spool(&self, loader: &VersionLoader) -> Spool {
         Spool::new(self.blobs.temporary_folder.as_deref(), loader.segments().state_directory())
     }
@@ -106,15 +100,16 @@ impl ProducerBuilder {
             validators: Vec::new(),
             rules: StoredRules::default(),
             lacking: FieldsByType::default(),
-            uncertain_types: Vec::new(),
-            declares_fields: false,
+            caveats: Box::default(),
+            source: SourceKind::default(),
+            consent: Box::default(),
             omissions: None,
-            known_omissions: None,
+            known_omissions: KnownOmissions::default(),
             warn: Arc::new(|text| tracing::warn!("{text}")),
             publishes_schema: false,
             announcer: Announcer::new(&dataset),
             listeners: Vec::new(),
-            wording: command_line,
+            wording: builder_methods,
         };
         Self {
             dataset,
@@ -134,6 +129,43 @@ impl ProducerBuilder {
     #[must_use]
     pub fn validator(mut self, validator: impl Validator + 'static) -> Self {
         self.settings.validators.push(Arc::new(validator));
+        self
+    }
+
+    /// Allows a full cycle to remove any number of keys.
+    ///
+    /// By default, it may remove 10 % of the keys of a type, or five if that is more. A validator or a stored rule with a higher limit on
+    /// shrinkage or on removed keys takes the place of that default.
+    #[must_use]
+    pub fn allow_shrink(mut self) -> Self {
+        self.settings.consent.shrink = true;
+        self
+    }
+
+    /// Accepts that a field loses its values, because the records lack it, have only nulls in it, or have it under a new name.
+    ///
+    /// `field` is its stored name, such as `fax`, `size.width` or `Item=fax`. Only the version that loses the values needs this. The variable
+    /// `HOLLOWCAST_ALLOW_MISSING` takes such names too, with commas between them.
+    #[must_use]
+    pub fn allow_missing(mut self, field: impl AsRef<str>) -> Self {
+        self.settings.consent.missing.add(field.as_ref());
+        self
+    }
+
+    /// Allows a version to add a type although the producer does not know the stored type `type_name`, which looks like a rename.
+    #[must_use]
+    pub fn keep_type(mut self, type_name: impl Into<String>) -> Self {
+        self.settings.consent.kept_types.push(type_name.into());
+        self
+    }
+
+    /// Publishes without the stored rules of the dataset, and notes `why` in the log.
+    ///
+    /// By default, each version is refused if the dataset has rules, because this crate cannot check them. To check them, pass the builder to
+    /// `hollowcast_records::publication::obey_stored_rules`.
+    #[must_use]
+    pub fn skip_stored_rules(mut self, why: &str) -> Self {
+        (self.settings.rules.compiler, self.skips_rules) = (None, Some(why.to_owned()));
         self
     }
 
@@ -165,7 +197,7 @@ impl ProducerBuilder {
         self
     }
 
-    /// Sets the wording of advice in stored [refusals](crate::tools::Refusal) and in the findings of dry runs. Default: [`command_line`].
+    /// Sets the wording of advice in stored [refusals](crate::tools::Refusal) and in findings. By default, they name the methods of this builder.
     ///
     /// Whoever reads a refusal then learns what to change in this producer.
     #[must_use]
@@ -316,6 +348,11 @@ impl ProducerBuilder {
         workers::use_all_cores();
         workers::start()?;
         let Self { dataset, mut settings, .. } = self;
+        settings.rules.are_skipped =
+            self.skips_rules.is_some() || settings.source == SourceKind::Acknowledged;
+        if settings.source == SourceKind::Program {
+            settings.consent.missing.add_variable();
+        }
         dataset.remove_stale_files();
         let options = self.state_directory.map_or_else(|| dataset.store().state_options(), Ok)?;
         let limit = dataset.store().state_sources().limit(self.state_limit)?;
@@ -341,7 +378,7 @@ impl ProducerBuilder {
 
 /// Methods of [`ProducerBuilder`] that only Hollowcast's own crates use.
 pub trait ProducerBuilderInternals {
-    /// Passes the warnings, such as those about lost fields, to `warn`, instead of the log.
+    /// Passes the warnings to `warn`, instead of the log.
     #[must_use]
     fn warnings(self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self;
 
@@ -349,9 +386,13 @@ pub trait ProducerBuilderInternals {
     #[must_use]
     fn stored_rules(self, compiler: RuleCompiler) -> Self;
 
-    /// Leaves the stored rules unread, and notes `why` in the log.
+    /// Says where the records come from, which decides what the gate expects of them.
     #[must_use]
-    fn skip_stored_rules(self, why: &str) -> Self;
+    fn source_kind(self, source: SourceKind) -> Self;
+
+    /// Accepts the losses of fields in `missing`, and new types if `new_types` is set.
+    #[must_use]
+    fn consent(self, missing: AllowMissing, new_types: bool) -> Self;
 
     /// Publishes a version if only the schema has changed. By default, a new field or reference waits for the next change of a record.
     #[must_use]
@@ -375,9 +416,14 @@ impl ProducerBuilderInternals for ProducerBuilder {
         self
     }
 
-    fn skip_stored_rules(mut self, why: &str) -> Self {
-        (self.settings.rules.compiler, self.skips_rules) = (None, Some(why.to_owned()));
-        self.settings.rules.skips_knowingly = true;
+    fn source_kind(mut self, source: SourceKind) -> Self {
+        self.settings.source = source;
+        self
+    }
+
+    fn consent(mut self, missing: AllowMissing, new_types: bool) -> Self {
+        self.settings.consent.missing.merge(missing);
+        self.settings.consent.new_types |= new_types;
         self
     }
 

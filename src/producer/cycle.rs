@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use futures::future::{BoxFuture, join};
+use futures::future::{BoxFuture, join, join3};
 
+use super::builder::Settings;
+use super::gate::{Gate, Omitted};
 use super::newest::Baseline;
-use super::omitted_columns::OmittedColumns;
 use super::prepare::Preparation;
 use super::rollback::RestoredContent;
 use super::snapshot_policy::{SnapshotDue, weight};
@@ -15,6 +16,7 @@ use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
 use crate::cache::Purpose;
 use crate::error::Result;
+use crate::fleet::Demand;
 use crate::format::{FinishedBlob, Tags, ensure_storable};
 use crate::loader::RowForm;
 use crate::log::{LogError, Refusal, Staging};
@@ -126,6 +128,8 @@ impl Producer {
     }
 
     /// Reports the end of a cycle. If checks refused the version, the store gets a note for people.
+    ///
+    /// A refusal to lose fields gets the names of their readers.
     pub(super) async fn end(
         &mut self,
         message: String,
@@ -139,7 +143,12 @@ impl Producer {
         if let Some(reasons) = error.and_then(|error| error.worded_findings(self.settings.wording)) {
             self.record_refusal(message, reasons).await;
         }
-        outcome
+        match outcome {
+            Err(error) if matches!(error.downcast_ref(), Some(ProducerError::Refused(_))) => {
+                Err(Box::pin(Demand::name_in(error.worded(self.settings.wording), self.log.dataset())).await)
+            }
+            outcome => outcome,
+        }
     }
 
     /// Leaves a note for people that input was refused, such as an invalid file. Cycles that fail a check do this by themselves.
@@ -214,18 +223,28 @@ impl Producer {
             let kind = writer.kind;
             let (baseline, records) = writer.finish()?;
             self.tracker.reach(CycleStep::Populated);
-            let omitted = OmittedColumns::validator(self.omitted_columns(kind).await?, &baseline);
             let progress = self.loader.progress();
             progress.stage(Stage { name: "comparing and encoding", unit: Unit::Records, total: None });
             let (due, due_later) = self.snapshot_due(options.snapshot);
             let preparation =
-                Preparation::new(&self.settings, &self.loader, &self.newest, baseline, &options, due);
-            let rules = async {
-                self.settings.rules.warn_if_skipped(kind, self.log.tail()).await;
-                self.settings.rules.update(kind, self.log.tail(), &self.newest).await
+                Preparation::new(&self.settings, &self.loader, &self.newest, &baseline, &options, due);
+            let unfilled = preparation.unfilled.clone();
+            let Settings { rules, known_omissions, omissions, .. } = &mut self.settings;
+            let omitted = async {
+                match kind {
+                    CycleKind::Rollback(_) => Ok(Omitted::default()),
+                    _ => {
+                        known_omissions
+                            .get(self.ownership.epoch, omissions.as_ref(), &self.loader, &self.newest)
+                            .await
+                    }
+                }
             };
-            let (prepared, rules) = join(workers::run(move || preparation.run(records)), rules).await;
+            let rules = rules.update(kind, self.log.tail(), &self.newest);
+            let (prepared, rules, omitted) =
+                join3(workers::run(move || preparation.run(records)), rules, omitted).await;
             rules?;
+            let gate = Gate::new(kind, &self.settings, &self.newest, (baseline, &unfilled), omitted?);
             self.recheck_after_encoding(prepared.as_ref().map(Option::as_ref)).await?;
             let Some((prepared, changes)) = prepared? else {
                 return self.confirm_unchanged(kind).await;
@@ -236,7 +255,7 @@ impl Producer {
             });
             let same_content = restored.map(|restored| Arc::new(restored) as Arc<dyn Validator>);
             let validators: Vec<_> =
-                self.settings.all_validators().into_iter().chain(same_content).chain(omitted).collect();
+                self.settings.all_validators(&gate).into_iter().chain(same_content).collect();
             let (before, after) = (Arc::clone(self.state()), Arc::clone(&prepared.state));
             // Deleting the spool takes about as long as writing it, so that happens during the upload.
             let spool = changes.types.first().map(|change| Arc::clone(&change.written.spool));
@@ -244,13 +263,16 @@ impl Producer {
             let verdicts = judge(validators.clone(), kind, before, Arc::clone(&after), changes).await;
             let comparison =
                 PinnedComparison { validators, kind, after, drop_types: options.drop_types.clone() };
-            let verdicts =
+            let mut verdicts =
                 comparison.revise(verdicts, self.log.tail(), &self.loader, &self.newest).boxed().await;
+            if !matches!(kind, CycleKind::Rollback(_)) {
+                self.settings.hide_passed_gate(&mut verdicts);
+            }
             self.known_pin = self.log.tail().known().and_then(|tail| tail.entry.fallback_version());
             self.tracker.reach(CycleStep::Validated { verdicts: &verdicts });
             if !verdicts.iter().all(Verdict::passed) {
                 spool_deleted.await;
-                return Err(ProducerError::refused(verdicts).into());
+                return Err(ProducerError::refused(verdicts));
             }
             let expanded_length = prepared.blobs.expanded_length;
             let publication = join(spool_deleted, self.publish(prepared, options, kind)).await.1?;
@@ -267,9 +289,10 @@ impl Producer {
 
     /// Ends a cycle without changes, unless a validator objects, another producer has claimed the dataset or a delayed commit has arrived meanwhile.
     async fn confirm_unchanged(&mut self, kind: CycleKind) -> Result<CycleOutcome> {
-        let verdicts = judge_unchanged(self.settings.all_validators(), kind, Arc::clone(self.state())).await;
+        let verdicts =
+            judge_unchanged(self.settings.chosen_validators(), kind, Arc::clone(self.state())).await;
         if !verdicts.iter().all(Verdict::passed) {
-            return Err(ProducerError::refused(verdicts).into());
+            return Err(ProducerError::refused(verdicts));
         }
         let (parent, compared) = (self.version(), self.newest.reference);
         self.restore().await?;

@@ -5,10 +5,9 @@ use std::sync::Arc;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
-use super::error::findings;
-use super::loss_warning::LossWarning;
+use super::error::{findings, lost_fields};
+use super::gate::{Gate, Omitted};
 use super::newest::{self, Newest};
-use super::omitted_columns::OmittedColumns;
 use super::prepare::Preparation;
 use super::snapshot_policy::SnapshotDue;
 use super::validate::{PinnedComparison, judge, judge_unchanged};
@@ -16,6 +15,7 @@ use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOptions, Standby, Writer};
 use crate::advice::Message;
 use crate::error::Result;
+use crate::fleet::Demand;
 use crate::state::State;
 use crate::workers;
 
@@ -86,15 +86,15 @@ impl Standby {
         writer: CycleWriter,
     ) -> BoxFuture<'_, Result<DryRun>> {
         async move {
-            let (kind, mut validators) = (writer.kind, self.settings.all_validators());
-            let wording = self.settings.wording;
+            let (kind, wording) = (writer.kind, self.settings.wording);
             let worded = |finding: Message| finding.worded(wording).to_string();
             let (baseline, records) = writer.finish()?;
-            let omitted = self.settings.read_omitted_columns(kind, self.log.dataset(), &newest).await?;
-            validators.extend(OmittedColumns::validator(omitted, &baseline));
+            let omitted = Omitted::read(self.settings.omissions.as_ref(), &self.loader, &newest).await?;
             let never = SnapshotDue::BeyondDelta(u64::MAX);
             let preparation =
-                Preparation::new(&self.settings, &self.loader, &newest, baseline, &options, never);
+                Preparation::new(&self.settings, &self.loader, &newest, &baseline, &options, never);
+            let gate = Gate::new(kind, &self.settings, &newest, (baseline, &preparation.unfilled), omitted);
+            let validators = self.settings.all_validators(&gate);
             // An emptied type becomes a finding beside those of the validators.
             let preparation = Preparation { allow_empty: true, ..preparation };
             let (prepared, preparation) = workers::run(move || (preparation.run(records), preparation)).await;
@@ -104,9 +104,6 @@ impl Standby {
                 let findings = findings(&verdicts).map(worded).collect();
                 return Ok(DryRun { after: Arc::clone(&before), before, findings });
             };
-            if let Some(warning) = LossWarning::of(&self.settings, &newest, &prepared) {
-                warning.tell(self.log.dataset().clone()).await;
-            }
             let emptied = preparation.refuse_emptied(&changes.types).err().filter(|_| !options.allow_empty);
             let after = prepared.state;
             let verdicts =
@@ -118,7 +115,14 @@ impl Standby {
                 drop_types: options.drop_types,
             };
             let verdicts = comparison.revise(verdicts, self.log.tail(), &self.loader, &newest).boxed().await;
-            let findings = emptied.iter().map(Message::of).chain(findings(&verdicts)).map(worded).collect();
+            let mut findings: Vec<_> =
+                emptied.iter().map(Message::of).chain(findings(&verdicts)).map(worded).collect();
+            let lost = lost_fields(&verdicts);
+            if let Some(last) = findings.last_mut().filter(|_| lost.has_fields())
+                && let Some(readers) = Box::pin(Demand::read(self.log.dataset())).await.describe(&lost)
+            {
+                *last = format!("{last}; {readers}");
+            }
             Ok(DryRun { before, after, findings })
         }
         .boxed()

@@ -5,10 +5,12 @@ use super::staged_records::StageError;
 use crate::advice::message::MessageInternals;
 use crate::advice::{Advice, Message, Wording, command_line};
 use crate::cache::CacheError;
+use crate::error::internals::ErrorInternals;
 use crate::error::{Classify, ErrorKind};
 use crate::format::FormatError;
 use crate::identifiers::{Fingerprint, Version};
 use crate::state::{EncodeError, OpenError, StepError};
+use crate::unfilled::FieldsByType;
 
 /// The reason why a cycle failed. Nothing was published, and the producer can run the next cycle.
 #[derive(Debug, thiserror::Error)]
@@ -79,6 +81,11 @@ pub enum ProducerError {
         /// The largest number of parts that fits.
         most: u32,
     },
+    /// A manifest has no room for the tags of the version beside those that the dataset passes on.
+    #[error(
+        "the version has no room for its unpopulated fields, words for null and spellings; pass fewer tags"
+    )]
+    TooManyTags,
     /// The log was deleted while the producer was running.
     #[error(
         "the log of dataset {dataset} has been deleted; start a new producer to create the dataset again"
@@ -137,8 +144,11 @@ pub enum ProducerError {
 
 impl ProducerError {
     /// Keeps the verdicts with findings.
-    pub(super) fn refused(verdicts: Vec<Verdict>) -> Self {
-        Self::Refused(verdicts.into_iter().filter(|verdict| !verdict.passed()).collect())
+    pub(super) fn refused(verdicts: Vec<Verdict>) -> crate::Error {
+        let lost = lost_fields(&verdicts);
+        let error =
+            crate::Error::from(Self::Refused(verdicts.into_iter().filter(|it| !it.passed()).collect()));
+        if lost.has_fields() { error.losing(lost) } else { error }
     }
 
     /// Returns the findings if checks refused the content of the version as a whole; `None` for any other error.
@@ -147,7 +157,20 @@ impl ProducerError {
         self.worded_findings(command_line)
     }
 
-    pub(super) fn worded_findings(&self, wording: Wording) -> Option<Vec<String>> {
+    /// Returns the findings as everyone who can read the dataset may see them.
+    pub(super) fn stored_findings(&self, wording: Wording) -> Option<Vec<String>> {
+        const WITHHELD: &str = "omitted columns: the files have new columns beside omitted ones; only the writer's own error names them";
+        match self {
+            Self::Refused(verdicts)
+                if verdicts.iter().flat_map(|it| &it.findings).any(|it| it.is_private) =>
+            {
+                Some(vec![WITHHELD.to_owned()])
+            }
+            _ => self.worded_findings(wording),
+        }
+    }
+
+    fn worded_findings(&self, wording: Wording) -> Option<Vec<String>> {
         let findings = match self {
             Self::Refused(verdicts) => findings(verdicts).collect(),
             Self::Emptied { .. } | Self::NothingStated => vec![Message::of(self)],
@@ -173,6 +196,11 @@ impl ProducerError {
     pub(super) fn is_collision(&self) -> bool {
         matches!(self, Self::Encode(error) if error.is_collision())
     }
+}
+
+/// Returns the fields whose loss the findings refuse.
+pub(super) fn lost_fields(verdicts: &[Verdict]) -> FieldsByType {
+    verdicts.iter().flat_map(|verdict| &verdict.findings).flat_map(super::Finding::lost_fields).collect()
 }
 
 /// Returns each finding with the name of its validator.

@@ -48,12 +48,10 @@ mod cycle;
 pub mod distributed;
 mod dry_run;
 mod error;
+pub(crate) mod gate;
 pub(crate) mod internals;
-mod left_behind;
 mod listener;
-mod loss_warning;
 mod newest;
-mod omitted_columns;
 mod prepare;
 mod publish;
 mod recheck;
@@ -150,7 +148,7 @@ impl Producer {
     /// Collects the settings of a producer that publishes records of `schema` to `dataset`.
     ///
     /// The stored schema may have more fields and types than `schema`. The producer leaves such types as they are. Such fields get their defaults in the
-    /// records that it states (keeps semantics 9).
+    /// records that it states, which [`ProducerBuilder::allow_missing`] must accept once (keeps semantics 9).
     #[must_use]
     pub fn builder(dataset: &Dataset, schema: Schema) -> ProducerBuilder {
         ProducerBuilder::new(dataset.clone(), schema)

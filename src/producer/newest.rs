@@ -39,14 +39,24 @@ pub(super) struct Baseline {
     pub(super) stated: Vec<Stated>,
     /// The fields that the stated records lack, for each type whose records show that themselves.
     pub(super) lacking: FieldsByType,
+    /// Those of them that maps lack, which may leave out their nulls.
+    pub(super) sparse: FieldsByType,
     /// Set in a rollback.
     pub(super) restored: Option<Restored>,
 }
 
 impl Baseline {
     fn new(parent: Arc<State>, break_reason: Option<String>) -> Self {
-        let lacking = FieldsByType::default();
-        Self { parent, break_reason, relabelled: Vec::new(), stated: Vec::new(), lacking, restored: None }
+        let (lacking, sparse) = Default::default();
+        Self {
+            parent,
+            break_reason,
+            relabelled: Vec::new(),
+            stated: Vec::new(),
+            lacking,
+            sparse,
+            restored: None,
+        }
     }
 
     /// Keeps only the labels that hold for the records of the schema `checked`.

@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use futures::{FutureExt, StreamExt, TryFutureExt, TryStreamExt, stream};
 
-use super::left_behind::LeftBehind;
-use super::loss_warning::LossWarning;
 use super::prepare::{Blobs, Prepared};
-use super::{CycleKind, CycleOptions, CycleStep, Producer, Publication};
+use super::unfilled::list_unfilled;
+use super::{CycleKind, CycleOptions, CycleStep, Producer, ProducerError, Publication};
 use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::sections::changes::ChangeCounts;
@@ -32,14 +31,6 @@ impl Producer {
         kind: CycleKind,
     ) -> Result<Publication> {
         let restores = if let CycleKind::Rollback(version) = kind { Some(version) } else { None };
-        if let Some(warning) = LossWarning::of(&self.settings, &self.newest, &prepared) {
-            warning.tell(self.log.dataset().clone()).await;
-        }
-        if restores.is_none()
-            && let Some(warning) = LeftBehind::of(&self.settings, &self.newest, &prepared)
-        {
-            warning.tell(self.log.dataset().clone()).await;
-        }
         let Prepared { state, blobs, counts, dropped_types, deltas, has_packed_snapshots, parts, unfilled } =
             prepared;
         let Blobs { delta, reverse, snapshot, expanded_length } = blobs;
@@ -58,13 +49,14 @@ impl Producer {
         let bytes = references.bytes(|blob| blob.length);
         let mut manifest = self.manifest(&state, attempt, &references, &counts);
         manifest.set_packed_snapshots(has_packed_snapshots);
-        self.list_omissions(&mut manifest.tags);
-        self.list_unfilled(&unfilled, &mut manifest.tags);
+        if !(self.list_omissions(&mut manifest.tags) && list_unfilled(&unfilled, &mut manifest.tags)) {
+            return Err(ProducerError::TooManyTags.into());
+        }
         let patching = Patching::after(self.newest.manifest.as_deref(), deltas, expanded_length);
         let manifest = Manifest { message: options.message, restores, patching, parts, ..manifest };
         let reference = self.upload(&blobs, &manifest).await?;
         self.tracker.reach(CycleStep::Uploaded { bytes });
-        self.settings.rules.confirm(self.log.tail())?;
+        self.settings.rules.confirm(kind, self.log.tail(), &self.newest).await?;
         self.commit(reference, &references, kind, options.hold_back, options.staging).await?;
         let types = state.tables().iter().zip(counts);
         let types = types.map(|(table, (name, counts))| (name, table.len(), counts)).collect();
@@ -214,6 +206,7 @@ impl Producer {
             }
         };
         self.is_stale = tail.latest_version() != version;
+        self.settings.rules.note_own_entry(tail.sequence);
         *self.entry = tail;
         Ok(())
     }

@@ -7,14 +7,12 @@ use super::builder::Settings;
 use super::newest::Newest;
 use super::unfilled::list_of;
 use super::{Producer, Standby};
-use crate::advice::escaped;
 use crate::error::Result;
 use crate::format::{Manifest, Tags};
 use crate::identifiers::{DatasetId, Version};
-use crate::loader::Loaded;
 use crate::omitted::{Omissions, copy};
 use crate::store::Dataset;
-use crate::unfilled::{FieldsByType, fields_of};
+use crate::unfilled::FieldsByType;
 
 /// The losses that were accepted, and the columns that are omitted.
 #[derive(Clone, Debug, Default)]
@@ -32,13 +30,9 @@ pub struct Remembered {
 }
 
 impl Remembered {
-    /// Reads what the source of a publication remembers at a version. If the copy cannot be read, it logs a warning.
-    pub async fn read(dataset: &Dataset, manifest: &Manifest) -> Self {
-        let read = Self::at(dataset, (manifest.dataset_id, manifest.version), Some(manifest)).await;
-        read.unwrap_or_else(|error| {
-            tracing::warn!(%error, "the omitted columns of {dataset} are unknown");
-            Self { unfilled: list_of(Some(manifest)), ..Self::default() }
-        })
+    /// Reads what the source of a publication remembers at a version.
+    pub async fn read(dataset: &Dataset, manifest: &Manifest) -> Result<Self> {
+        Self::at(dataset, (manifest.dataset_id, manifest.version), Some(manifest)).await
     }
 
     /// Tells whether the omission of `column` was accepted before, so that the loss of its field needs no option.
@@ -96,30 +90,23 @@ impl StandbyOmissions for Standby {
 }
 
 impl Producer {
-    /// Adds the omissions to the tags of a manifest.
-    pub(super) fn list_omissions(&self, tags: &mut Tags) {
+    /// Adds the omissions to the tags of a manifest. Returns whether they fit.
+    pub(super) fn list_omissions(&self, tags: &mut Tags) -> bool {
         let passed_on = || omissions_of(self.newest.manifest.as_deref());
-        self.settings.omissions.clone().unwrap_or_else(passed_on).write(tags);
+        self.settings.omissions.clone().unwrap_or_else(passed_on).write(tags)
     }
 
-    /// Warns if a rollback to `old` publishes the values of a column that the dataset omits.
-    pub(super) fn warn_of_restored_omissions(&self, old: &Loaded) {
-        let omitted = omissions_of(self.newest.manifest.as_deref()).columns;
-        let (unfilled, version) = (list_of(old.manifest.as_deref()), old.state.version());
-        for type_name in omitted.0.keys() {
-            for field in fields_of(old.state.schema(), type_name) {
-                if omitted.contains(type_name, &field.path) && !unfilled.contains(type_name, &field.name) {
-                    (self.settings.warn)(&format!(
-                        "version {version} has the values of {}, which the dataset omits; consumers get them until the next complete files",
-                        escaped(&field.name)
-                    ));
-                }
-            }
-        }
-    }
-
-    /// Brings the copy up to date after a commit. The next version of files repairs a failure.
+    /// Brings the copy and the note in the state directory up to date after a commit. The next version repairs a failure.
     pub(super) async fn copy_omissions(&mut self) {
+        let now =
+            self.settings.omissions.clone().unwrap_or_else(|| omissions_of(self.newest.manifest.as_deref()));
+        // A first version replaces the note of an earlier dataset.
+        if let Some(directory) = self.loader.segments().state_directory()
+            && (!now.is_blank() || self.version() == Version(1))
+            && let Err(error) = directory.note_omissions_at(&self.log.dataset().identity(), &now.columns)
+        {
+            tracing::debug!(%error, "the state directory has no note of the omitted columns");
+        }
         let Some(omissions) = self.settings.omissions.as_ref().filter(|it| !it.is_blank()) else { return };
         if let Err(error) = Box::pin(copy::write(self.log.dataset(), self.entry.dataset, omissions)).await {
             (self.settings.warn)(&format!(
@@ -158,7 +145,6 @@ impl ProducerOmissions for Producer {
     }
 
     fn set_omissions(&mut self, omissions: Option<Omissions>) {
-        self.settings.known_omissions.take_if(|_| omissions.is_some());
         self.settings.omissions = omissions;
     }
 }

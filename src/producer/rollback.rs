@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
+use futures::future::join;
 use rayon::prelude::*;
 
+use super::gate::{Omitted, refuse_restored};
 use super::newest::{self, Baseline, Newest};
 use super::unfilled::{Restored, list_of};
 use super::validate::{Candidate, Finding, Validator};
@@ -24,7 +26,7 @@ impl Producer {
     /// Publishes the content and the tags of `version` as the next version, with a snapshot (keeps semantics 21).
     ///
     /// Equal fingerprints prove that the content is the same. Types that were added since are dropped, and fields that were added since get
-    /// their defaults, with a warning. An interrupted rollback can be repeated. It is not staged and ends a rollout, because its content has served before.
+    /// their defaults. An interrupted rollback can be repeated. It is not staged and ends a rollout, because its content has served before.
     /// If the next version is a complete one, it is held back until [`Operator::unpin_at`](crate::Operator::unpin_at).
     ///
     /// To have consumers back at once, before the new version is published, pin them with [`Operator::pin`](crate::Operator::pin) first.
@@ -32,7 +34,8 @@ impl Producer {
     /// taken back is published too, with a warning in the program's log.
     ///
     /// # Errors
-    /// `NotFound` if the version does not exist or is no longer kept; otherwise as [`Producer::cycle`].
+    /// `NotFound` if the version does not exist or is no longer kept; `Invalid` if it has values of a column that the dataset omits;
+    /// otherwise as [`Producer::cycle`].
     pub async fn rollback(&mut self, version: Version) -> Result<CycleOutcome> {
         self.rollback_with(version, CycleOptions::default()).await
     }
@@ -62,19 +65,23 @@ impl Producer {
         self.refresh().await?;
         self.recheck_before_cycle(true).await?;
         let chain = Chain::at(self.log.dataset(), (*self.entry).clone());
-        let old = self.loader.load(&chain, Some(version), self.newest.loaded().as_ref()).await?;
+        let newest = self.newest.loaded();
+        let omitted = Omitted::read(None, &self.loader, &self.newest);
+        let (old, omitted) =
+            Box::pin(join(self.loader.load(&chain, Some(version), newest.as_ref()), omitted)).await;
+        let (old, omitted) = (old?, omitted?);
         // Whoever has pinned consumers at the version was warned then.
         if self.entry.target("").version() != version
             && let Some(found) = chain.taken_back(version).await?
         {
             (self.settings.warn)(&found.to_string());
         }
-        self.warn_of_restored_omissions(&old);
         let (options, baseline) = restoring(&old, &self.newest, options)?;
         let old = old.state;
         let restored = RestoredContent { version, fingerprint: old.fingerprint() };
         let writer = self.begin_populate(CycleKind::Rollback(version), baseline);
-        let writer = workers::run(move || copy(&old, writer)).await?;
+        let writer =
+            workers::run(move || refuse_restored(&old, &omitted).and_then(|()| copy(&old, writer))).await?;
         self.complete(options, writer, Some(restored)).await
     }
 }
@@ -92,6 +99,11 @@ impl Standby {
         let old = loader.load(&chain, Some(version), newest.loaded().as_ref()).await?;
         Ok((newest, old))
     }
+
+    async fn refuse_omitted(&mut self, newest: &Newest, old: &Arc<State>) -> Result<()> {
+        let (omitted, old) = (Omitted::read(None, &self.loader, newest).await?, Arc::clone(old));
+        workers::run(move || refuse_restored(&old, &omitted)).await
+    }
 }
 
 /// Methods of [`Standby`] that only Hollowcast's own crates use.
@@ -99,7 +111,9 @@ pub trait StandbyChecks {
     /// Returns the result that [`Producer::rollback_with`] would have. Like [`Standby::dry_run`], it writes nothing.
     async fn dry_run_rollback(&mut self, version: Version, options: CycleOptions) -> Result<DryRun>;
 
-    /// Fails if the schemas or the options show that a rollback would fail. It loads no records.
+    /// Fails if the schemas or the options show that a rollback would fail, or if it would restore an omitted column.
+    ///
+    /// It loads records only if their schema can hold such a column.
     async fn check_rollback(&mut self, version: Version, options: &CycleOptions) -> Result<()>;
 
     /// Fails if [`Standby::start`] would give up at once, because another producer is live. It writes nothing.
@@ -110,6 +124,7 @@ impl StandbyChecks for Standby {
     async fn dry_run_rollback(&mut self, version: Version, options: CycleOptions) -> Result<DryRun> {
         let (loader, kind) = (self.loader.clone(), CycleKind::Rollback(version));
         let (newest, old) = self.load_for_rollback(&loader, version, &options).await?;
+        self.refuse_omitted(&newest, &old.state).await?;
         let (options, baseline) = restoring(&old, &newest, options)?;
         self.settings.rules.update(kind, self.log.tail(), &newest).await?;
         let writer = CycleWriter::new(kind, &self.settings.schema, baseline, self.settings.spool(&loader));
@@ -120,7 +135,12 @@ impl StandbyChecks for Standby {
     async fn check_rollback(&mut self, version: Version, options: &CycleOptions) -> Result<()> {
         let loader = self.loader.clone().with_types(TypeFilter::only(None::<&str>));
         let (newest, old) = self.load_for_rollback(&loader, version, options).await?;
-        newest.baseline(CycleKind::Rollback(version), old.state.schema(), options).map(drop)
+        newest.baseline(CycleKind::Rollback(version), old.state.schema(), options)?;
+        if !Omitted::read(None, &self.loader, &newest).await?.fit_in(old.state.schema()) {
+            return Ok(());
+        }
+        let old = self.loader.load(&Chain::read(self.log.tail()).await?, Some(version), None).await?;
+        self.refuse_omitted(&newest, &old.state).await
     }
 
     async fn check_owner(&mut self) -> Result<()> {

@@ -3,14 +3,25 @@
 use std::sync::Arc;
 
 use super::newest::Newest;
-use super::{CycleKind, Validator};
+use super::{CycleKind, Finding, ProducerError, Validator, Verdict};
 use crate::error::Result;
 use crate::format::Tags;
+use crate::identifiers::Sequence;
 use crate::log::Tail;
 use crate::rules::{Rule, RuleReader, RulesError, Seal, TAG};
 
 /// Turns a stored rule into a validator. An error refuses each version.
 pub(crate) type RuleCompiler = fn(&Rule) -> Result<Arc<dyn Validator>>;
+
+/// The name of the check that refuses a producer which cannot check the rules.
+pub(super) const UNCHECKED: &str = "stored rules";
+
+pub(super) fn unchecked_rules() -> Finding {
+    Finding::new(
+        "the dataset has stored rules, which this producer cannot check; pass its builder to \
+         `hollowcast_records::publication::obey_stored_rules`, or call `skip_stored_rules` on it",
+    )
+}
 
 /// Follows the rules of the dataset from cycle to cycle.
 #[derive(Default)]
@@ -24,10 +35,12 @@ pub(super) struct StoredRules {
     seal: Option<Seal>,
     /// Whether the current cycle obeys the rules.
     are_obeyed: bool,
-    /// Whether the program has chosen to skip the rules, or was warned that it does.
-    pub(super) skips_knowingly: bool,
-    /// The number of cycles that have skipped them otherwise.
-    skipping_cycles: u64,
+    /// Whether the program has chosen to skip the rules.
+    pub(super) are_skipped: bool,
+    /// Whether the dataset has rules that the producer neither obeys nor skips.
+    pub(super) are_unchecked: bool,
+    /// The log entry at which the dataset was last known to have no rules. Each change of the rules adds an entry.
+    absent_at: Option<Sequence>,
 }
 
 impl StoredRules {
@@ -35,7 +48,7 @@ impl StoredRules {
     pub(super) async fn update(&mut self, kind: CycleKind, tail: &Tail, newest: &Newest) -> Result<()> {
         let Some(compile) = self.compiler.filter(|_| !matches!(kind, CycleKind::Rollback(_))) else {
             (self.validators, self.seal, self.are_obeyed) = (Vec::new(), None, false);
-            return Ok(());
+            return self.look_for_unchecked(kind, tail, newest).await;
         };
         let (revision, seal) = self.reader.newest(tail.dataset(), &seals(tail, newest)).await?.unzip();
         // Validators may remember what they have checked.
@@ -47,24 +60,22 @@ impl StoredRules {
         Ok(())
     }
 
-    /// Warns once if the dataset has rules that the cycles skip. A look costs a request, so only the cycles 1, 2, 4, 8 and so on take one.
-    pub(super) async fn warn_if_skipped(&mut self, kind: CycleKind, tail: &Tail) {
-        if self.compiler.is_some() || self.skips_knowingly || matches!(kind, CycleKind::Rollback(_)) {
-            return;
+    /// Sets `are_unchecked`. That costs a request only if somebody else has written to the log.
+    async fn look_for_unchecked(&mut self, kind: CycleKind, tail: &Tail, newest: &Newest) -> Result<()> {
+        let at = tail.known().map(|known| known.entry.sequence);
+        let is_exempt = self.compiler.is_some() || self.are_skipped || matches!(kind, CycleKind::Rollback(_));
+        self.are_unchecked = false;
+        if !is_exempt && (at.is_none() || at != self.absent_at) {
+            let found = Box::pin(self.reader.newest(tail.dataset(), &seals(tail, newest))).await?;
+            self.are_unchecked = found.is_some_and(|(revision, _)| !revision.rules.is_empty());
+            self.absent_at = at.filter(|_| !self.are_unchecked);
         }
-        self.skipping_cycles += 1;
-        if !self.skipping_cycles.is_power_of_two() || !tracing::event_enabled!(tracing::Level::WARN) {
-            return;
-        }
-        let dataset = tail.dataset();
-        if matches!(self.reader.newest(dataset, &[]).await, Ok(Some((revision, _))) if !revision.rules.is_empty())
-        {
-            self.skips_knowingly = true;
-            tracing::warn!(
-                "{dataset} has stored rules, which this producer does not check; a Rust program can pass its builder to \
-                 `hollowcast_records::publication::obey_stored_rules`"
-            );
-        }
+        Ok(())
+    }
+
+    /// Notes that the producer has written the log entry `sequence` itself.
+    pub(super) fn note_own_entry(&mut self, sequence: Sequence) {
+        self.absent_at = self.absent_at.map(|at| if at.0 + 1 == sequence.0 { sequence } else { at });
     }
 
     /// Tells whether the store has other rules than the last cycle has obeyed.
@@ -76,11 +87,16 @@ impl StoredRules {
         Ok(found.map(|(_, seal)| seal) != self.seal)
     }
 
-    /// Fails if the tail of a signed log names later rules than the cycle has obeyed. Somebody may have deleted them.
-    pub(super) fn confirm(&self, tail: &Tail) -> Result<(), RulesError> {
+    /// Fails if the tail shows rules that the cycle has not met. In a signed log, somebody may have deleted them.
+    pub(super) async fn confirm(&mut self, kind: CycleKind, tail: &Tail, newest: &Newest) -> Result<()> {
+        self.look_for_unchecked(kind, tail, newest).await?;
+        if self.are_unchecked {
+            let verdict = Verdict { validator: UNCHECKED.to_owned(), findings: vec![unchecked_rules()] };
+            return Err(ProducerError::refused(vec![verdict]));
+        }
         let obeyed = self.seal.map_or(0, |seal| seal.revision);
         match Seal::of_tail(tail) {
-            Some(sealed) if self.are_obeyed && sealed.revision > obeyed => Err(RulesError::Changed),
+            Some(sealed) if self.are_obeyed && sealed.revision > obeyed => Err(RulesError::Changed.into()),
             _ => Ok(()),
         }
     }

@@ -4,25 +4,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::builder::Settings;
+use super::gate::Caveats;
 use super::newest::{Baseline, Newest};
 use super::{Producer, Standby};
-use crate::format::{MAX_TAGS, Manifest, Tags};
+use crate::format::{Manifest, Tags};
 use crate::schema::Schema;
 use crate::store::Dataset;
 use crate::unfilled::{FieldsByType, UNFILLED, lacking_fields, next_list};
 
-impl Producer {
-    /// Adds the list of unfilled fields to the tags of a manifest.
-    pub(super) fn list_unfilled(&self, unfilled: &FieldsByType, tags: &mut Tags) {
-        if !UNFILLED.write(unfilled, tags) && !UNFILLED.write(&unfilled.iter().collect(), tags) {
-            (self.settings.warn)(
-                "the version has no room for its list of fields that are no longer populated, so consumers cannot warn of them; pass fewer tags",
-            );
-        }
-        if self.settings.declares_fields && tags.len() < MAX_TAGS {
-            tags.insert(Manifest::DECLARED_TAG.to_owned(), "true".to_owned());
-        }
-    }
+/// Adds the list of unfilled fields to the tags of a manifest. Returns whether at least the types that have some fit.
+pub(super) fn list_unfilled(unfilled: &FieldsByType, tags: &mut Tags) -> bool {
+    UNFILLED.write(unfilled, tags) || UNFILLED.write(&unfilled.iter().collect(), tags)
 }
 
 /// Methods of [`Producer`] that only Hollowcast's own crates use.
@@ -36,8 +28,8 @@ pub trait ProducerFields {
     /// Stored fields that the schema itself lacks need not be named.
     fn set_lacking_fields(&mut self, lacking: FieldsByType);
 
-    /// Names the types whose records may lack fields that nobody can name, such as copies of an older writer's.
-    fn set_uncertain_types(&mut self, types: Vec<String>);
+    /// Tells the gate what else is known about the records of the next cycles.
+    fn set_caveats(&mut self, caveats: Caveats);
 }
 
 impl ProducerFields for Producer {
@@ -49,8 +41,8 @@ impl ProducerFields for Producer {
         self.settings.lacking.0.extend(lacking.0);
     }
 
-    fn set_uncertain_types(&mut self, types: Vec<String>) {
-        self.settings.uncertain_types = types;
+    fn set_caveats(&mut self, caveats: Caveats) {
+        *self.settings.caveats = caveats;
     }
 }
 
@@ -64,18 +56,11 @@ pub trait StandbyFields {
     #[must_use]
     fn unfilled_fields(&self) -> FieldsByType;
 
-    /// Tells whether the producer of the loaded version has called [`Standby::set_undeclared_fields`].
-    #[must_use]
-    fn follows_declarations(&self) -> bool;
-
-    /// As [`Standby::set_lacking_fields`], for a producer that declares its fields.
-    fn set_undeclared_fields(&mut self, lacking: FieldsByType);
-
     /// As [`Producer::set_lacking_fields`].
     fn set_lacking_fields(&mut self, lacking: FieldsByType);
 
-    /// As [`Producer::set_uncertain_types`].
-    fn set_uncertain_types(&mut self, types: Vec<String>);
+    /// As [`Producer::set_caveats`].
+    fn set_caveats(&mut self, caveats: Caveats);
 }
 
 impl StandbyFields for Standby {
@@ -87,22 +72,12 @@ impl StandbyFields for Standby {
         list_of(self.loaded.as_ref().and_then(|loaded| loaded.manifest.as_deref()))
     }
 
-    fn follows_declarations(&self) -> bool {
-        let manifest = self.loaded.as_ref().and_then(|loaded| loaded.manifest.as_ref());
-        manifest.is_some_and(|manifest| manifest.tags.contains_key(Manifest::DECLARED_TAG))
-    }
-
-    fn set_undeclared_fields(&mut self, lacking: FieldsByType) {
-        self.settings.declares_fields = true;
-        self.set_lacking_fields(lacking);
-    }
-
     fn set_lacking_fields(&mut self, lacking: FieldsByType) {
         self.settings.lacking.0.extend(lacking.0);
     }
 
-    fn set_uncertain_types(&mut self, types: Vec<String>) {
-        self.settings.uncertain_types = types;
+    fn set_caveats(&mut self, caveats: Caveats) {
+        *self.settings.caveats = caveats;
     }
 }
 
@@ -129,7 +104,9 @@ impl Baseline {
                 self.lacking.get(name).cloned().or_else(|| joined(own, settings.lacking.get(name)))
             });
             // An empty list would claim that all fields are filled.
-            list.0.retain(|name, fields| !fields.is_empty() || !settings.uncertain_types.contains(name));
+            list.0.retain(|name, fields| {
+                !fields.is_empty() || !settings.caveats.uncertain_types.contains(name)
+            });
             return list;
         };
         // Nothing of the newest version stays, so its list does not count.

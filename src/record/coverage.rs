@@ -2,7 +2,7 @@
 //!
 //! A plan is enough for reading. A writer must also fill each field, and mean the same by its values.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashSet};
 
 use super::plan::{Form, Node, Plan, REPLACE};
 use super::private::Mapped;
@@ -13,21 +13,17 @@ use crate::schema::{Field, Logical, Schema, Type};
 
 /// The stored fields that a Rust type lacks.
 pub(crate) struct Coverage {
-    /// By the name in manifests, the Rust fields that lead to each.
-    lacking: BTreeMap<String, String>,
+    /// Under their names in manifests.
+    lacking: BTreeSet<String>,
 }
 
 impl Coverage {
     /// Compares `own` with the stored type of its plan. Fails if a value would not return equal.
     pub(crate) fn of(plan: &Plan, own: &Description) -> Mapped<Self> {
-        let mut walk = Walk { plan, path: vec![own.name], seen: HashSet::new(), unused: Vec::new() };
+        let mut walk = Walk { plan, seen: HashSet::new(), unused: Vec::new() };
         walk.value(Shape::Struct((own.fields)()), &plan.root).map_err(|error| within(error, own.name))?;
-        let mut lacking = BTreeMap::new();
-        for (path, member) in walk.unused {
-            for field in fields_among(&plan.schema, own.name, &[member]) {
-                lacking.entry(field.name).or_insert_with(|| format!("{path}.{}", member.shown_name()));
-            }
-        }
+        let lacking =
+            fields_among(&plan.schema, own.name, &walk.unused).into_iter().map(|it| it.name).collect();
         Ok(Self { lacking })
     }
 
@@ -38,28 +34,17 @@ impl Coverage {
     }
 
     pub(crate) fn lacking_fields(&self) -> BTreeSet<String> {
-        self.lacking.keys().cloned().collect()
-    }
-
-    /// Returns the refusal to lose these fields, each under its name in manifests.
-    pub(crate) fn refusal<'a>(&self, lost: impl Iterator<Item = &'a str>) -> crate::Error {
-        let texts = lost.map(|name| format!("{} would lose its values", self.lacking[name]));
-        let fields = Vec::from_iter(texts.collect::<BTreeSet<_>>()).join(", ");
-        crate::Error::from(problem(format_args!(
-            "the struct lacks stored fields: {fields}; keep their names with #[serde(alias)], accept that \
-             with `allow_missing` for one version, or {REPLACE}"
-        )))
+        self.lacking.clone()
     }
 }
 
 /// Walks through a Rust type beside its plan.
 struct Walk<'p> {
     plan: &'p Plan,
-    path: Vec<&'static str>,
     /// Positions in [`Plan::members`], because a type may contain itself.
     seen: HashSet<usize>,
-    /// The members that a Rust struct lacks, each after the path of that struct.
-    unused: Vec<(String, &'p Field)>,
+    /// The members that a Rust struct lacks.
+    unused: Vec<&'p Field>,
 }
 
 impl<'p> Walk<'p> {
@@ -92,7 +77,7 @@ impl<'p> Walk<'p> {
         for field in &plan.schema.structure(*index).fields {
             // A variant that is no longer written gives no other record a wrong value.
             if field.discriminant.is_none() && !written.contains(field.shown_name()) {
-                self.unused.push((self.path.join("."), field));
+                self.unused.push(field);
             }
         }
         Ok(())
@@ -114,9 +99,7 @@ impl<'p> Walk<'p> {
                 (_, Form::Missing) => {}
                 (shape, _) => {
                     written.insert(&node.name);
-                    self.path.push(member.name);
                     self.value(shape, node).map_err(|error| within(error, member.name))?;
-                    self.path.pop();
                 }
             }
         }

@@ -17,6 +17,8 @@ pub struct StoredField<'s> {
     pub field: &'s Field,
     /// What is stored if it is not filled, such as "0". `None` if that is null.
     pub default: Option<&'static str>,
+    /// Whether it belongs to a member of a union, which another member may replace.
+    pub is_variant: bool,
     /// Its logical type.
     pub label: Option<&'s Logical>,
 }
@@ -92,15 +94,29 @@ fn walk<'s>(
     type_name: &str,
     descends: impl Fn(&StoredField<'s>) -> bool,
 ) -> Vec<StoredField<'s>> {
-    let root = schema.find_type(type_name).map(|index| schema.record_type(index).structure);
+    columns_of(schema, type_name, descends).into_iter().map(|(_, field)| field).collect()
+}
+
+/// Runs [`walk`], and returns each field with a column that leads to it, as options name it: `offers[].price`.
+pub(crate) fn columns_of<'s>(
+    schema: &'s Schema,
+    type_name: &str,
+    descends: impl Fn(&StoredField<'s>) -> bool,
+) -> Vec<(String, StoredField<'s>)> {
+    let root = schema.find_type(type_name).map(|index| (schema.record_type(index).structure, String::new()));
     let (mut open, mut seen, mut found) = (Vec::from_iter(root), HashSet::new(), Vec::new());
-    while let Some(index) = open.pop() {
+    while let Some((index, prefix)) = open.pop() {
         if !seen.insert(index) {
             continue;
         }
         for field in StoredField::of_struct(schema, index) {
-            open.extend(field.inner_struct().filter(|_| descends(&field)));
-            found.push(field);
+            let column = format!("{prefix}{}", field.path);
+            if let Some(inner) = field.inner_struct().filter(|_| descends(&field)) {
+                let elements =
+                    if matches!(field.field.value_type(), Some(Type::List(_))) { "[]" } else { "" };
+                open.push((inner, format!("{column}{elements}.")));
+            }
+            found.push((column, field));
         }
     }
     found
@@ -131,7 +147,7 @@ fn add_fields<'s>(
             FieldKind::Slot { value_type, default, .. } => (field, default_text(value_type, default)),
         };
         let name = format!("{}.{path}", schema.structure(owner).name);
-        found.push(StoredField { name, path, owner, field, default, label });
+        found.push(StoredField { name, path, owner, field, default, is_variant: is_in_union, label });
     }
 }
 

@@ -1,25 +1,12 @@
 //! Decides which losses of fields a person has to accept.
 
-use super::{FieldsByType, StoredField, fields_of, filled_fields};
+use super::{AllowMissing, FieldsByType, StoredField, fields_of, filled_fields};
 use crate::identifiers::Version;
 use crate::schema::Schema;
 use crate::state::packed::PackedRow;
 use crate::state::{RowBuffer, State};
 use crate::wire::DynamicStruct;
 use crate::wire::field_values::{self, has_value};
-
-/// The losses that a writer refuses. The producer warns of all others.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Guard {
-    /// None, as with `--allow-missing`.
-    Nothing,
-    /// Those of fields that cannot be null.
-    Defaults,
-    /// Also those of fields whose struct gains a field, as in a rename.
-    DefaultsAndRenames,
-    /// All.
-    Everything,
-}
 
 /// What a writer is about to publish.
 #[derive(Clone, Copy, Debug)]
@@ -51,7 +38,7 @@ impl Loss {
     }
 }
 
-/// Returns the losses in `next` that `guard` refuses. `unfilled` is the list of the `newest` version.
+/// Returns the losses in `next` that are not `allowed`. `unfilled` is the list of the `newest` version.
 ///
 /// A field on that list, or within a struct on it, was accepted before and is no loss. For a type that the list
 /// lacks, as all do in a version without that tag, the stored values decide.
@@ -60,21 +47,15 @@ pub fn refused_losses(
     newest: &State,
     unfilled: &FieldsByType,
     next: NextVersion<'_>,
-    guard: Guard,
+    allowed: &AllowMissing,
 ) -> Vec<Loss> {
     let (stored, mut losses) = (&**newest.schema(), Vec::new());
-    let is_guarded = |field: &StoredField<'_>| match guard {
-        Guard::Nothing => false,
-        Guard::Defaults => field.default.is_some(),
-        Guard::DefaultsAndRenames => field.default.is_some() || gains_field(stored, field, next.schema),
-        Guard::Everything => true,
-    };
-    if newest.version().is_none() {
+    if newest.version().is_none() || allowed.any_lacking {
         return losses;
     }
     for (type_name, lacking) in next.lacking.0.iter().filter(|(_, lacking)| !lacking.is_empty()) {
-        let mut fields = fields_of(stored, type_name);
-        fields.retain(|field| lacking.contains(&field.name) && is_guarded(field));
+        let (mut fields, named) = (fields_of(stored, type_name), allowed.named_fields(stored, type_name));
+        fields.retain(|field| lacking.contains(&field.name) && !named.contains(&field.name));
         if unfilled.get(type_name).is_some() {
             let filled = filled_fields(stored, unfilled);
             fields.retain(|field| filled.contains(type_name, &field.name));
@@ -88,16 +69,6 @@ pub fn refused_losses(
         }));
     }
     losses
-}
-
-/// Tells whether the struct of a `stored` field has more fields in the schema `next`.
-fn gains_field(stored: &Schema, field: &StoredField<'_>, next: &Schema) -> bool {
-    let name = &stored.structure(field.owner).name;
-    let index = next.structs().iter().position(|known| known.name == *name);
-    index.is_some_and(|index| {
-        StoredField::of_struct(next, crate::schema::StructIndex(index as u32)).len()
-            > StoredField::of_struct(stored, field.owner).len()
-    })
 }
 
 /// Keeps the fields whose stored values show that the newest version still filled them.

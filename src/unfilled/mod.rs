@@ -6,6 +6,7 @@
 //! whether a person has to accept it. The `FieldWatch` of a consumer compares the list with the fields that
 //! its program names.
 
+mod consent;
 mod losses;
 mod names;
 mod next;
@@ -18,7 +19,9 @@ pub use crate::format::UNFILLED;
 pub use crate::schema::field_types::{field_type, names_type};
 pub(crate) use crate::schema::stored_fields::lacking_fields;
 pub use crate::schema::stored_fields::{StoredField, fields_among, fields_of, filled_fields};
-pub use losses::{Guard, Loss, NextVersion, refused_losses};
+pub(crate) use consent::VARIABLE as ALLOW_MISSING_VARIABLE;
+pub use consent::{AllowMissing, FieldNames};
+pub use losses::{Loss, NextVersion, refused_losses};
 pub(crate) use names::{Names, Spelling};
 pub(crate) use next::{Stated, next_list};
 pub(crate) use watch::FieldWatch;

@@ -28,7 +28,8 @@ fn descend<'s>(
             for field in &holder.definition().fields {
                 if let Some(at) = chosen.iter().position(|known| std::ptr::eq(*known, field)) {
                     visit(at, holder);
-                } else if matches!(field.value_type().map(Type::innermost), None | Some(Type::Struct(_)))
+                }
+                if matches!(field.value_type().map(Type::innermost), None | Some(Type::Struct(_)))
                     && let Ok(inner) = holder.value(field)
                 {
                     descend(inner, chosen, depth + u32::from(field.value_type().is_some()), visit);

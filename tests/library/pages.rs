@@ -30,7 +30,7 @@ fn block<'a>(lines: &[&'a str], fence: &str) -> Vec<&'a str> {
 /// Every word of the sources, and all dependencies.
 fn names() -> BTreeSet<String> {
     let mut names = BTreeSet::new();
-    for (_, source) in ["src", "cli/src", "cli/common/src", "kv", "records/src", "runtime/src", "service/src"]
+    for (_, source) in ["src", "adapters", "cli/src", "cli/common/src", "kv", "records/src", "runtime/src", "service/src"]
         .into_iter()
         .flat_map(texts)
     {

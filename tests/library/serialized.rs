@@ -128,7 +128,8 @@ async fn an_inferred_type_grows_and_leaves_other_types_semantics_9() {
     let fixture = Fixture::new();
     fixture.producer_with(&[(1, "Rome")]).await;
     for hosts in [&hosts[..1], &hosts] {
-        let mut producer = fixture.producer_builder(Schema::default()).start().await.unwrap();
+        let mut producer =
+            fixture.producer_builder(Schema::default()).keep_type("City").start().await.unwrap();
         producer.infer_type("Host", &["id"], hosts).unwrap();
         published(
             producer

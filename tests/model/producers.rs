@@ -64,6 +64,8 @@ impl Chain {
     pub(crate) fn producer_builder(&mut self, form: SchemaForm) -> ProducerBuilder {
         let schema = self.editions.encoder(form).schema().clone();
         Producer::builder(&self.reseeded_dataset(), schema)
+            .allow_shrink()
+            .allow_missing("*")
             .memory(self.memory.clone())
             .spool_folder(self.folder.path())
             .takeover(TakeoverPolicy::TakeOver)

@@ -118,8 +118,10 @@ impl Site {
 
     async fn publish(&mut self, dataset: &Dataset, options: CycleOptions) -> Result<()> {
         let name = self.choices.number().to_string();
-        let builder =
-            Producer::builder(dataset, schema()).memory(Memory::Heap).takeover(TakeoverPolicy::TakeOver);
+        let builder = Producer::builder(dataset, schema())
+            .allow_shrink()
+            .memory(Memory::Heap)
+            .takeover(TakeoverPolicy::TakeOver);
         let mut producer = builder.break_if_unreadable(options.accept_break).start().await?;
         producer.cycle_with(options, |writer| add(writer, &[(1, &name), (2, "Oslo")])).await?;
         self.names.insert(producer.entry().latest.unwrap().hash, name);

@@ -71,7 +71,7 @@ impl Mapping {
             unfilled.0.entry(type_name.clone()).or_insert_with(|| of_tag.collect());
         }
         let next = NextVersion { schema: &mapping.schema, lacking: &mapping.lacking, is_complete: true };
-        let losses = refused_losses(parent, &unfilled, next, context.guard());
+        let losses = refused_losses(parent, &unfilled, next, &context.allowed_missing());
         if losses.is_empty() {
             return Ok(mapping);
         }
@@ -85,8 +85,9 @@ impl Mapping {
             })
         });
         let reason = format!(
-            "{}; otherwise restore it, or set source.allow_missing = true to make the field null",
-            sentences.collect::<Vec<_>>().join("; ")
+            "{}; otherwise restore it, or set source.allow_missing = {:?} to make the field null",
+            sentences.collect::<Vec<_>>().join("; "),
+            losses.iter().map(|loss| &loss.path).collect::<Vec<_>>()
         );
         Err(Error::new(ErrorKind::Invalid, reason).losing(Loss::fields(&losses)))
     }

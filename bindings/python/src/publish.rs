@@ -76,11 +76,18 @@ pub(crate) struct Options {
     accept_break: bool,
     allow_shrink: bool,
     allow_empty: bool,
-    allow_missing: bool,
+    allow_missing: AllowMissing,
     new_type: bool,
     new_column: bool,
     widen: bool,
     take_over: bool,
+}
+
+/// The value of `allow_missing`.
+#[derive(Clone, FromPyObject)]
+enum AllowMissing {
+    AnyLacking(bool),
+    Fields(Vec<String>),
 }
 
 #[pyfunction]
@@ -269,6 +276,10 @@ impl Options {
             "merge" => Content::Merges,
             mode => Err(OptionsError(format!("expected the mode replace, upsert or merge, found {mode}")))?,
         };
+        let (allow_missing, allow_missing_fields) = match self.allow_missing.clone() {
+            AllowMissing::AnyLacking(is_allowed) => (is_allowed, Vec::new()),
+            AllowMissing::Fields(fields) => (false, fields),
+        };
         Ok(InputOptions {
             content,
             keys: self.keys.iter().cloned().map(|(type_name, value)| Typed { type_name, value }).collect(),
@@ -278,7 +289,8 @@ impl Options {
             new_type: self.new_type,
             new_column: self.new_column,
             widen: self.widen,
-            allow_missing: self.allow_missing,
+            allow_missing,
+            allow_missing_fields,
             accept_break: self.accept_break,
             ..InputOptions::default()
         })

@@ -11,10 +11,7 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::AcceptBreak => "pass accept_break=True".into(),
         Advice::AddKey(name) => format!("publish all records with drop_types={name:?} and `key`"),
         Advice::AllowEmpty => "pass allow_empty=True".into(),
-        Advice::AllowMissing => "pass allow_missing=True".into(),
-        Advice::AllowMissingOrDropType(name) => {
-            format!("pass allow_missing=True to store null, or drop_types={name:?} to remove their fields")
-        }
+        Advice::AllowMissing(fields) => format!("pass allow_missing={fields:?}"),
         Advice::AllowShrink => "pass allow_shrink=True".into(),
         Advice::ChooseType => "pass `type`".into(),
         Advice::ColumnType { column, to } => format!("pass columns={{{column:?}: {to:?}}}"),
@@ -28,12 +25,10 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::Include(column) => format!("pass include={column:?}"),
         Advice::JsonNull(_) => "replace it with None".into(),
         Advice::MaskHostBits => "convert them with `ipaddress.ip_network(text, strict=False)`".into(),
-        Advice::MergeOrAllowMissing => {
-            r#"pass mode="merge" instead of mode="upsert" to keep the stored values, or allow_missing=True to store null"#.into()
-        }
+        Advice::Merge => r#"pass mode="merge" instead of mode="upsert""#.into(),
         Advice::NamePlan => r#"name a plan, such as plan="canary:10m,100%""#.into(),
         Advice::NewColumn => "pass new_column=True".into(),
-        Advice::NewType => "pass new_type=True".into(),
+        Advice::KeepType(_) | Advice::NewType => "pass new_type=True".into(),
         Advice::NoKey => "pass no_key=True".into(),
         Advice::Omit(column) => format!("drop the column {column:?}"),
         Advice::PublishHeldBack => "publish with `hold_back`".into(),
@@ -58,11 +53,24 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         // Python reads no workbooks.
         Advice::AllowZeroFormulas | Advice::KeepHiddenDates => command_line(advice),
         // Python reads no CSV, edits no single fields, and does not show an inferred schema.
-        Advice::Delimiter | Advice::ExportAndWiden(_) | Advice::Null | Advice::ShowSchema => command_line(advice),
-        Advice::Comment(_) | Advice::Escapes | Advice::Names | Advice::ShortRows | Advice::SkipFooter(_)
-        | Advice::DecimalComma | Advice::Encoding(_) | Advice::NoQuotes
-        | Advice::InlineComments | Advice::QuotedEscapes | Advice::Thousands
-        | Advice::AllRows | Advice::NullWord(_) | Advice::Sheet | Advice::SkipLines(_) => command_line(advice),
+        Advice::Delimiter | Advice::ExportAndWiden(_) | Advice::Null | Advice::ShowSchema => {
+            command_line(advice)
+        }
+        Advice::Comment(_)
+        | Advice::Escapes
+        | Advice::Names
+        | Advice::ShortRows
+        | Advice::SkipFooter(_)
+        | Advice::DecimalComma
+        | Advice::Encoding(_)
+        | Advice::NoQuotes
+        | Advice::InlineComments
+        | Advice::QuotedEscapes
+        | Advice::Thousands
+        | Advice::AllRows
+        | Advice::NullWord(_)
+        | Advice::Sheet
+        | Advice::SkipLines(_) => command_line(advice),
         _ => command_line(advice),
     }
 }

@@ -26,7 +26,7 @@ use job::{Action, Job};
 /// Publish continuously from files, a command, PostgreSQL (CDC) or Kafka
 ///
 /// A source that fails validation is refused, and the newest version stays; by default, that is a source that lacks
-/// more than half of the keys. Old versions are deleted. Start a second instance as a standby: it takes over when the
+/// more than 10% of the keys, or half for a stream. Old versions are deleted. Start a second instance as a standby: it takes over when the
 /// first instance stops or fails. Both act as rollout controllers. /metrics, /healthz and /readyz are for monitoring.
 /// SIGTERM starts a graceful shutdown, which waits for the current publication.
 #[derive(Args, Debug)]
@@ -146,7 +146,8 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> 
         }
         (None, _) => "all versions".to_owned(),
     };
-    let refused = refusals(&checks.usual, &checks.rules);
+    let is_stream = configuration.source.files.is_empty() && configuration.source.command.is_none();
+    let refused = refusals(&checks.usual, &checks.rules, if is_stream { "half" } else { "10%" });
     let (dataset, rollout) = (without_secrets(dataset), configuration.rollout.summary());
     let deltas =
         if configuration.deltas == Some(Deltas::Fields) { "sends only changed fields\n" } else { "" };
@@ -167,8 +168,8 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> 
     ))
 }
 
-/// Returns a line for each check that is turned on.
-fn refusals(checks: &Checks, rules: &Rules) -> String {
+/// Returns a line for each check that is turned on. `share` is the default limit on removed keys.
+fn refusals(checks: &Checks, rules: &Rules, share: &str) -> String {
     let limit = |name: &str, values: String| (!values.is_empty()).then(|| format!("{name} {values}"));
     let raised = match (checks.max_shrink.is_empty(), rules.max_removed.is_empty()) {
         (true, true) => "",
@@ -177,7 +178,7 @@ fn refusals(checks: &Checks, rules: &Rules) -> String {
         (false, false) => ", unless checks.max_shrink or checks.max_removed allows more",
     };
     let refused = [
-        (!checks.allow_shrink).then(|| format!("the removal of more than half of the keys{raised}")),
+        (!checks.allow_shrink).then(|| format!("the removal of more than {share} of the keys{raised}")),
         limit("fewer records than", listed(&checks.min_count)),
         limit("a loss of more than", listed(&checks.max_shrink)),
         limit("a growth or loss of more than", listed(&checks.max_change)),

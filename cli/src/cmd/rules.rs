@@ -15,7 +15,7 @@ use hollowcast::{Dataset, Error, ErrorKind, Producer, Schema};
 use hollowcast_records::internal::shell::quoted;
 use hollowcast_records::internal::stored::LimitReview;
 use hollowcast_records::internal::{is_fed_unchecked, stored};
-use hollowcast_records::publication::{Checks, Require, Rules};
+use hollowcast_records::publication::{Checks, Rules};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl};
@@ -76,7 +76,7 @@ impl RulesVerb {
         let given = stored::rules_of(&self.checks, &self.rules);
         if self.checks.allow_shrink {
             return Err(Usage(
-                "stored rules never loosen a writer's validation: pass --allow-shrink to the writer"
+                "--allow-shrink cannot be stored: pass it to the writer, or store a higher limit with --max-removed"
                     .to_owned(),
             )
             .into());
@@ -98,12 +98,10 @@ impl RulesVerb {
         }
         if let Some(schema) = &schema {
             stored::refuse_misfits(&self.checks, &self.rules, schema)?;
-            refuse_joined(&dataset, &self.rules.require, schema).await?;
         }
         if self.dry_run {
             let rules = self.edited(&given, stored_rules(&dataset).await)?;
             let schema = schema_for(&rules, schema, newest_schema(&dataset, &chain, common)).await;
-            warn_of_spelling(&rules, schema.as_deref());
             if let Some(newest) = &newest {
                 self.warn_of_limits(&LimitReview::of(&rules, &newest.types, schema.as_deref()), common);
             }
@@ -123,7 +121,6 @@ impl RulesVerb {
         let stored = revision.map(|revision| revision.rules).unwrap_or_default();
         stored.iter().filter_map(obstacle).for_each(message);
         let schema = schema_for(&stored, schema, newest_schema(&dataset, &chain, common)).await;
-        warn_of_spelling(&stored, schema.as_deref());
         let Some(newest) = newest.filter(|_| !stored.is_empty()) else { return Ok(exit::DONE) };
         self.warn_of_limits(&LimitReview::of(&stored, &newest.types, schema.as_deref()), common);
         if is_fed_unchecked(&newest.tags) {
@@ -201,36 +198,14 @@ async fn newest_schema(dataset: &Dataset, chain: &Chain, common: &Common) -> Res
     }
 }
 
-fn requirements(rules: &[Rule]) -> Vec<Require> {
-    rules.iter().filter(|rule| rule.kind == "require").filter_map(|rule| rule.text.parse().ok()).collect()
-}
-
-/// Refuses a rule that joins conditions on several fields, unless it is stored already.
-async fn refuse_joined(dataset: &Dataset, given: &[Require], schema: &Schema) -> Result<()> {
-    for rule in given.iter().filter(|rule| rule.compares_another_field(schema)) {
-        let stored = requirements(&stored_rules(dataset).await.unwrap_or_default());
-        if !stored.iter().any(|old| old.to_string() == rule.to_string()) {
-            return Err(Usage(rule.warning(Some(schema)).unwrap_or_default()).into());
-        }
-    }
-    Ok(())
-}
-
 /// Returns the schema for the warnings about `rules`. Loads it only if they name fields, and it is not `known`.
 async fn schema_for(
     rules: &[Rule],
     known: Option<Arc<Schema>>,
     load: impl Future<Output = Result<Option<Arc<Schema>>>>,
 ) -> Option<Arc<Schema>> {
-    let is_needed = rules.iter().any(|rule| matches!(rule.kind.as_str(), "require" | "max-field-change"));
+    let is_needed = rules.iter().any(|rule| rule.kind == "max-field-change");
     if known.is_none() && is_needed { load.await.ok().flatten() } else { known }
-}
-
-/// Warns of rules that may not mean what they seem to.
-fn warn_of_spelling(rules: &[Rule], schema: Option<&Schema>) {
-    for warning in requirements(rules).iter().filter_map(|rule| rule.warning(schema)) {
-        message(format_args!("warning: {warning}"));
-    }
 }
 
 /// Returns a rule as a shell takes it.

@@ -34,7 +34,7 @@ fn fields_keep_their_places_whatever_the_order_of_the_lines() {
     let later = "table Item Item id\nstruct Item\nfield in%20EUR Float64 optional\nfield ID Bool required\n\
         field size.cm UInt8 required\nfield size%2Emm UInt16 optional\nfield id Int32 optional\n";
     let record = r#"{"id":1,"in EUR":2.5,"ID":true,"size":{"cm":3},"size.mm":30}"#;
-    let published = items(&sandbox, later, record, &["--json"]).succeeds().json();
+    let published = items(&sandbox, later, record, &["--json", "--allow-missing=name"]).succeeds().json();
     assert!(published["bytes"]["delta"].is_u64(), "{published}");
     assert_eq!(
         sandbox.run("get", &["1"]).stdout.trim(),
@@ -200,7 +200,7 @@ struct Mark $key([]) { noFields @0 :Void; }
         "{lines}field next Struct(ReferenceToItem) optional - - Item\n\
          struct ReferenceToItem\nfield ID Int32 required\nfield part Text optional\n"
     );
-    let next = |id: u8| format!(r#"{{"ID":1,"part":"a","next":{{"ID":{id},"part":"a"}}}}"#);
+    let next = |id: u8| record.replace(r#""ID":1,"#, &format!(r#""ID":1,"next":{{"ID":{id},"part":"a"}},"#));
     items(&sandbox, &lines, &next(2), &["--no-dangling"]).fails(3, &["dangling"]);
     assert!(
         items(&sandbox, &lines, &next(1), &["--no-dangling", "--json"]).json()["bytes"]["delta"].is_u64()
@@ -214,21 +214,16 @@ const PRICED: &str = r#"{"id":1,"name":"Lamp","price":19.5}"#;
 fn a_lost_field_that_would_be_invented_is_refused_until_that_is_allowed() {
     let nested = "field parts List(Struct(Part)) optional\nstruct Part\n";
     for (kept, lost, record, problem) in [
-        ("", PRICE, PRICED, "Item.price would lose its values"),
-        (
-            "",
-            "field blocked Bool required\n",
-            r#"{"id":1,"blocked":false}"#,
-            "Item.blocked would lose its values",
-        ),
-        ("", "field size.cm Int8 required\n", r#"{"id":1,"size":{"cm":3}}"#, "Item.size.cm"),
+        ("", PRICE, PRICED, "fields: price;"),
+        ("", "field blocked Bool required\n", r#"{"id":1,"blocked":false}"#, "fields: blocked;"),
+        ("", "field size.cm Int8 required\n", r#"{"id":1,"size":{"cm":3}}"#, "fields: size.cm;"),
         (
             "enum Kind new used\n",
             "field kind Enum(Kind) required\n",
             r#"{"id":1,"kind":"used"}"#,
-            "Item.kind",
+            "fields: kind;",
         ),
-        (nested, PRICE, r#"{"id":1,"parts":[{"price":2}]}"#, "Part.price"),
+        (nested, PRICE, r#"{"id":1,"parts":[{"price":2}]}"#, "fields: parts[].price;"),
     ] {
         let (sandbox, later) = (Sandbox::new(), format!("{ITEM}{kept}"));
         items(&sandbox, &format!("{later}{lost}"), record, &[]).succeeds();
@@ -253,32 +248,34 @@ fn the_variable_allows_an_unwritten_field() {
         command.arg(sandbox.file("1.jsonl", r#"{"id":1}"#)).arg("--declare").arg(&lines);
         RunResult::from(command.env("HOLLOWCAST_ALLOW_MISSING", value).run_to_end())
     };
-    run("0").fails(3, &["Item.price"]);
-    run("perhaps").fails(2, &["HOLLOWCAST_ALLOW_MISSING"]);
-    assert!(run("1").succeeds().stderr.starts_with("warning: "));
+    for value in ["0", "name"] {
+        run(value).fails(3, &["fields: price;", "HOLLOWCAST_ALLOW_MISSING=price"]);
+    }
+    for value in ["1", "fax,price"] {
+        assert_eq!(run(value).succeeds().stderr, "");
+        items(&sandbox, &format!("{ITEM}{PRICE}"), PRICED, &[]).succeeds();
+    }
 }
 
 #[test]
-fn a_lost_field_that_reads_as_null_gets_one_warning() {
+fn a_lost_field_that_reads_as_null_is_accepted_once() {
     let sandbox = Sandbox::new();
     sandbox.publish("1.jsonl", PRICED, &["--type=Item", "--key=id"]).succeeds();
-    let warnings = items(&sandbox, ITEM, r#"{"id":1}"#, &[]).succeeds().stderr;
-    assert!(
-        warnings.starts_with("warning: ") && warnings.contains("Item.price (it reads as null)"),
-        "{warnings}"
-    );
+    let refused = items(&sandbox, ITEM, r#"{"id":1}"#, &["--json"]);
+    refused.fails(3, &["--allow-missing=price"]);
+    assert_eq!(serde_json::from_str::<serde_json::Value>(&refused.stdout).unwrap()["code"], "lost-fields");
+    assert_eq!(items(&sandbox, ITEM, r#"{"id":1}"#, &["--allow-missing=price"]).succeeds().stderr, "");
     assert_eq!(items(&sandbox, ITEM, r#"{"id":1,"name":"Desk"}"#, &[]).succeeds().stderr, "");
 }
 
 #[test]
-fn after_a_version_of_another_program_the_values_tell_whether_a_field_is_lost() {
+fn a_field_that_another_program_populates_is_lost_whatever_its_values() {
     let sandbox = Sandbox::new();
     items(&sandbox, &format!("{ITEM}{PRICE}"), PRICED, &[]).succeeds();
-    sandbox.publish("2.jsonl", PRICED.replace("19.5", "3").as_str(), &[]).succeeds();
-    items(&sandbox, ITEM, r#"{"id":1}"#, &[]).fails(3, &["Item.price"]);
-    sandbox.publish("3.jsonl", PRICED.replace("19.5", "0").as_str(), &[]).succeeds();
-    let warnings = items(&sandbox, ITEM, r#"{"id":1}"#, &[]).succeeds().stderr;
-    assert!(warnings.contains("no longer populates Item.price"), "{warnings}");
+    for price in ["3", "0"] {
+        sandbox.publish("2.jsonl", PRICED.replace("19.5", price).as_str(), &[]).succeeds();
+        items(&sandbox, ITEM, r#"{"id":1}"#, &[]).fails(3, &["fields: price;"]);
+    }
 }
 
 #[test]
@@ -288,23 +285,24 @@ fn after_a_version_without_a_list_the_values_tell_whether_a_field_is_lost() {
     let tags: Vec<_> = (1..MAX_TAGS).map(|number| format!("--tag={number}=x")).collect();
     let tags: Vec<_> = tags.iter().map(String::as_str).collect();
     items(&sandbox, &format!("{ITEM}{PRICE}"), PRICED, &tags).succeeds();
-    items(&sandbox, ITEM, r#"{"id":1}"#, &[]).fails(3, &["Item.price"]);
+    items(&sandbox, ITEM, r#"{"id":1}"#, &[]).fails(3, &["fields: price;"]);
     items(&sandbox, &format!("{ITEM}{PRICE}"), &PRICED.replace("19.5", "0"), &tags).succeeds();
+    items(&sandbox, ITEM, r#"{"id":1}"#, &tags).fails(3, &["pass fewer tags"]);
     items(&sandbox, ITEM, r#"{"id":1}"#, &[]).succeeds();
 }
 
 #[test]
-fn a_type_that_is_no_longer_written_gets_a_warning() {
-    let (sandbox, renamed, record) = (Sandbox::new(), ITEM.replace("Item", "Article"), r#"{"id":1}"#);
-    items(&sandbox, ITEM, record, &[]).succeeds();
-    let warnings = |flag, rest: &[&str]| {
-        publish(&sandbox, &renamed, &[(flag, "Article", record)], rest).succeeds().stderr
-    };
-    assert!(warnings("--upsert=", &[]).contains("does not write the type Item"));
-    assert_eq!(warnings("--upsert=", &[]), "");
-    assert!(warnings("", &[]).contains("--drop-type=Item"));
-    assert_eq!(warnings("", &["--keep-type=Item"]), "");
-    assert!(!warnings("", &["--drop-type=Item"]).contains("warning"));
+fn a_renamed_type_is_refused_until_the_old_one_is_kept_or_dropped() {
+    let (renamed, record) = (ITEM.replace("Item", "Article"), r#"{"id":1}"#);
+    for (flag, consent) in [("--upsert=", "--keep-type=Item"), ("", "--drop-type=Item"), ("", "--new-type")] {
+        let sandbox = Sandbox::new();
+        items(&sandbox, ITEM, record, &[]).succeeds();
+        let run = |rest: &[&str]| publish(&sandbox, &renamed, &[(flag, "Article", record)], rest);
+        run(&["--keep-type=Shop"])
+            .fails(3, &["adds the type Article and does not write Item", "--keep-type=Item"]);
+        assert_eq!(run(&[consent]).succeeds().stderr, "");
+        assert_eq!(run(&[]).succeeds().stderr, "");
+    }
 }
 
 #[test]

@@ -37,11 +37,7 @@ fn quota(sandbox: &Sandbox) -> Value {
 fn a_rollback_lists_the_fields_that_came_later() {
     let sandbox = published();
     assert_eq!(quota(&sandbox), json!({"name": "Item.quota", "filled": true, "readers": []}));
-    let warnings = sandbox.run("rollback", &["1"]).succeeds().stderr;
-    assert!(
-        warnings.contains("warning: version 3 no longer populates Item.quota (it reads as null)"),
-        "{warnings}"
-    );
+    sandbox.run("rollback", &["1"]).succeeds();
     assert_eq!(quota(&sandbox)["filled"], false);
     let held = publish(&sandbox, "", r#"{"id":2}"#, &[]);
     assert!(held.code == 13 && !held.stderr.contains("quota"), "{held:?}");
@@ -49,7 +45,7 @@ fn a_rollback_lists_the_fields_that_came_later() {
 
     sandbox.run("rollback", &["2"]).succeeds();
     assert_eq!(quota(&sandbox)["filled"], true);
-    publish(&sandbox, "", r#"{"id":2}"#, &[]).fails(3, &["Item.quota would lose its values"]);
+    publish(&sandbox, "", r#"{"id":2}"#, &[]).fails(3, &["lacks these fields: quota;"]);
 }
 
 /// The records of the restored version have no bits for the field, which used to read as 0.
@@ -105,12 +101,12 @@ fn a_changed_record_leaves_a_field_on_the_list() {
 }
 
 #[test]
-fn a_writer_goes_on_if_it_cannot_read_the_reports() {
+fn a_refusal_says_that_it_cannot_read_the_reports() {
     let sandbox = published();
-    let mut command = sandbox.command("rollback");
-    command.arg("1").env("HOLLOWCAST_FLEET", "nonsense://reports");
-    let warnings = RunResult::from(command.run_to_end()).succeeds().stderr;
-    assert!(warnings.contains("the readers are unknown, because their reports cannot be read"), "{warnings}");
+    let mut command = sandbox.command("publish");
+    command.arg("--declare").arg(sandbox.file("lines", ITEM)).arg(sandbox.file("items.jsonl", r#"{"id":1}"#));
+    let refused = RunResult::from(command.env("HOLLOWCAST_FLEET", "nonsense://reports").run_to_end());
+    refused.fails(3, &["fields: quota;", "the readers are unknown, because their reports cannot be read"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -162,8 +158,7 @@ fn the_reader_of_an_index_is_named_everywhere() {
         .fails(12, &["shop will refuse version 1", "Item.quota", "hollowcast rollback"]);
     assert_eq!(sandbox.run("status", &["--json"]).json()["rings"][0]["version"], 1);
     sandbox.run("unpin", &["latest"]).succeeds();
-    let warnings = sandbox.run("rollback", &["1"]).succeeds().stderr;
-    assert!(warnings.contains(named), "{warnings}");
+    sandbox.run("rollback", &["1"]).succeeds();
     let notes = sandbox.run("status", &["--json"]).json()["notes"].to_string();
     assert!(notes.contains(named), "{notes}");
 

@@ -74,32 +74,24 @@ fn ordinary_and_quoted_values_keep_their_meaning() {
 }
 
 #[test]
-fn only_a_new_stored_rule_on_several_fields_is_refused_and_all_others_warn_once() {
+fn a_rule_that_seems_to_join_conditions_is_refused() {
     let (sandbox, joined) = (items(), "Item:title!=null AND price>0");
     let advice = "a rule of its own: 'Item:title!=null' 'Item:price>0'";
-    let published = sandbox.publish("items.csv", ITEMS, &["--require", joined]).succeeds();
-    assert_eq!(published.stderr.matches(advice).count(), 1, "{published:?}");
+    sandbox.publish("items.csv", ITEMS, &["--require", joined]).fails(2, &[advice]);
     sandbox.run("rules", &["--require", joined]).fails(2, &[advice]);
-    assert_eq!(sandbox.run("rules", &[]).stdout, "no rules\n");
-    for (rule, warnings) in [("title!=a AND title!=b", 1), ("title!='a'", 1), (r#"title!="a price>0""#, 0)] {
-        let stored = sandbox.run("rules", &["--clear", "--require", rule]).succeeds();
-        assert_eq!(stored.stderr.lines().count(), warnings, "{stored:?}");
+    for rule in ["title!=a AND title!=b", "title!='a'"] {
+        sandbox.run("rules", &["--require", rule]).fails(2, &["put it in double quotes"]);
     }
+    assert_eq!(sandbox.run("rules", &[]).stdout, "no rules\n");
+    assert_eq!(sandbox.run("rules", &["--require", r#"title!="a price>0""#]).succeeds().stderr, "");
 
     // The command refuses such a rule, but a dataset may have stored one.
     let dataset = Dataset::open(sandbox.dataset()).unwrap();
     let edit = |_| Ok(vec![Rule::from(&*format!("require {joined}"))]);
     tokio::runtime::Runtime::new().unwrap().block_on(rules::change(&dataset, "ops", "", &edit)).unwrap();
-    for (verb, rest) in [
-        ("rules", &[][..]),
-        ("rules", &["--dry-run"]),
-        ("rules", &["--require", joined, "--unique=sku"]),
-        ("set", &["B", "price=0"]),
-    ] {
-        let result = sandbox.run(verb, rest).succeeds();
-        assert_eq!(result.stderr.matches(advice).count(), 1, "{verb} {rest:?}: {result:?}");
-    }
-    assert!(!sandbox.run("rules", &["--remove", "--require", joined]).succeeds().stderr.contains(advice));
+    sandbox.run("set", &["B", "price=0"]).fails(3, &[advice]);
+    sandbox.run("rules", &["--remove", "--require", joined]).succeeds();
+    sandbox.run("set", &["B", "price=0"]).succeeds();
 }
 
 #[cfg(feature = "services")]

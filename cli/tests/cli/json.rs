@@ -44,15 +44,13 @@ fn a_member_of_at_most_half_of_the_records_may_vanish() {
                  {"id":4}"#;
     first(&sandbox, all, &[]).succeeds();
     let bare = lines(4, |id| format!(r#"{{"id":{}}}"#, id + 1));
-    sandbox.publish("2.jsonl", &bare, &[]).fails(3, &["lack these columns: name;", "--allow-missing"]);
+    sandbox.publish("2.jsonl", &bare, &[]).fails(3, &["lacks these fields: name;", "--allow-missing=name"]);
     sandbox
         .publish("2.csv", "id,name\n1,a\n2,b\n3,c\n4,\n", &[])
         .fails(3, &["lack these columns: sale, tags;"]);
     let named = bare.replace('}', r#","name":"n"}"#);
-    let published = sandbox.publish("2.jsonl", &named, &[]).succeeds();
-    assert!(published.stderr.contains("has the member tags any more; 2 of 4 had it"), "{published:?}");
+    assert_eq!(sandbox.publish("2.jsonl", &named, &[]).succeeds().stderr, "");
     assert_eq!(found(&sandbox, &["id=2"]), r#"{"id":2,"sale":null,"tags":null,"name":"n"}"#);
-    assert!(!sandbox.publish("2.jsonl", &named, &[]).succeeds().stderr.contains("any more"));
 }
 
 #[test]
@@ -279,10 +277,8 @@ mod busy {
             first(&sandbox, &items(3, 2), options).succeeds();
             sandbox
                 .publish("2.jsonl", &items(0, 0), &[])
-                .fails(3, &[&format!("lack these columns: {column}.tax;"), "--allow-missing"]);
-            sandbox
-                .publish("2.jsonl", &items(3, 0), &[])
-                .fails(0, &[&format!("member {column}.tag any more; 2 of 4 had it")]);
+                .fails(3, &[&format!("lacks these fields: {column}.tax;"), "--allow-missing"]);
+            assert_eq!(sandbox.publish("2.jsonl", &items(3, 0), &[]).succeeds().stderr, "");
             sandbox.publish("2.jsonl", &items(0, 0), &["--allow-missing"]).succeeds();
             assert_eq!(sandbox.publish("2.jsonl", &items(0, 0), &[]).succeeds().stderr, "");
         }

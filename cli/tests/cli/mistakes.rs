@@ -53,9 +53,9 @@ fn a_file_that_removes_most_keys_is_refused() {
     let keys: String = (0..90).map(|key| format!("K{key}\n")).collect();
     sandbox.run_with_input("publish", &["--delete", "-", "--dry-run"], keys).succeeds();
     sandbox.publish("none.csv", &numbered(0..0, "1"), &["--allow-empty", "--dry-run"]).succeeds();
-    sandbox.publish("half.csv", &numbered(50..150, "2"), &[]).succeeds();
+    sandbox.publish("tenth.csv", &numbered(10..110, "2"), &[]).succeeds();
     sandbox.publish("meant.csv", &numbered(200..299, "1"), &["--allow-shrink"]).succeeds();
-    sandbox.publish("small.csv", &numbered(0..1, "1"), &[]).succeeds();
+    sandbox.publish("small.csv", &numbered(200..201, "1"), &[]).fails(3, &["98 of 99 records"]);
 }
 
 #[test]
@@ -65,7 +65,8 @@ fn a_limit_for_one_type_does_not_raise_the_check_of_another() {
     let cut = |limit| {
         sandbox.publish("cut.csv", &numbered(0..30, "1"), &["--type", "Airport", "--max-shrink", limit])
     };
-    cut("City=80%").fails(3, &["type Airport: 70 of 100 records would be removed, more than half"]);
+    cut("City=80%")
+        .fails(3, &["type Airport: 70 of 100 records would be removed, more than the limit of 10"]);
     cut("Airport=80%").succeeds();
 }
 
@@ -186,9 +187,9 @@ fn a_path_of_another_system_does_not_become_a_local_folder() {
 mod busy {
     use super::*;
 
-    /// The check of removed keys refused what an explicit `--max-shrink 80%` allows, because it knew only its own limit of half.
+    /// The check of removed keys refused what an explicit `--max-shrink 80%` allows, because it knew only its own limit.
     #[test]
-    fn a_limit_above_half_raises_the_check_of_removed_keys() {
+    fn a_higher_limit_raises_the_check_of_removed_keys() {
         let sandbox = published(&numbered(0..200, "1"));
         // These files have 200 records too, so only the check of removed keys can refuse them.
         let replace = |removed: u32, elevation: &str, limits: &[&str], rest: &[&str]| {
@@ -205,9 +206,10 @@ mod busy {
         }
         replace(160, "1.5", &["80%"], &["--widen", "--dry-run"]).succeeds();
         replace(161, "1.5", &["80%"], &["--widen"]).fails(3, &raised);
-        for limits in [&["10%"][..], &["50%"], &["100"], &["0"], &["95%", "Airport=10%"]] {
-            replace(100, "1", limits, &["--dry-run"]).succeeds();
-            replace(101, "1", limits, &[]).fails(3, &["101 of 200 records would be removed, more than half"]);
+        for limits in [&["5%"][..], &["10%"], &["20"], &["0"], &["95%", "Airport=10%"]] {
+            replace(20, "1", limits, &["--dry-run"]).succeeds();
+            replace(21, "1", limits, &[])
+                .fails(3, &["21 of 200 records would be removed, more than the limit of 20"]);
         }
         assert_eq!(sandbox.versions(), [1]);
         sandbox.publish("cut.csv", &numbered(0..39, "1"), &["--max-shrink", "80%"]).fails(3, &raised);

@@ -123,7 +123,7 @@ mod busy {
         let third = release(3);
         let end = third.iter().enumerate().filter(|(_, byte)| **byte == b'\n').nth(14_000).unwrap().0;
         sandbox.file("airports.csv", &third[..=end]);
-        service.logs("of 28258 records would be removed, more than half");
+        service.logs("of 28258 records would be removed, more than the limit of 2825");
         service.logs("or set checks.allow_shrink");
         service.logs("version 2 stays until the source changes");
         for sample in [
@@ -356,7 +356,7 @@ mod busy {
             crate::support::RunResult::from(output)
         };
         let told = check(&airports(&sandbox)).succeeds().stdout;
-        assert!(told.contains("airports.csv") && told.contains("half of the keys"), "{told}");
+        assert!(told.contains("airports.csv") && told.contains("10% of the keys"), "{told}");
         check("files = ['a.csv']\n[log]\nlevel = 'warning'").fails(2, &["log.level", "no such level"]);
         check("").fails(2, &["files", "command"]);
         check("file = ['a.csv']")
@@ -406,7 +406,7 @@ mod busy {
             ),
             (
                 "icao,--key\nA,1\n",
-                "lack these columns: --widen, and have new ones: --key; if a column was renamed, add \"--widen=--key\" to source.fill; otherwise restore the names, or set source.allow_missing to store null in the old fields",
+                "lack these columns: --widen, and have new ones: --key; if a column was renamed, add \"--widen=--key\" to source.fill; otherwise restore the names, or set source.allow_missing = [\"--widen\"] to store null in the old fields",
             ),
             (
                 "icao,--widen\n",

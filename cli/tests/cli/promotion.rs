@@ -104,7 +104,9 @@ fn new_types_and_fields_arrive_and_missing_ones_are_refused() {
     assert!(!stages.diff(&[]).succeeds().stderr.contains("the schemas differ"));
 
     stages.promote(&["--from-version=1"]).fails(3, &["lacks the type Sale", "--drop-type Sale"]);
-    stages.promote(&["--from-version=1", "--drop-type=Sale"]).fails(3, &["Item.stock", "--allow-missing"]);
+    stages
+        .promote(&["--from-version=1", "--drop-type=Sale"])
+        .fails(3, &["fields: stock;", "--allow-missing=stock"]);
     stages.promote(&["--from-version=1", "--drop-type=Sale", "--allow-missing"]).succeeds();
     production.exports("id,price,stock\na,1,\nb,2,\nc,3,\n", &[]);
     stages.promote(&["--from-version=1", "--drop-type=Item"]).succeeds();

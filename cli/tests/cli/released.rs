@@ -247,7 +247,7 @@ fn packed_snapshots_omissions_and_limits_on_removals_keep_their_meaning() {
     for sandbox in copies("packed") {
         assert_eq!(sandbox.snapshot_formats()[0], 3);
         let third = fs::read_to_string(input("Product", 3)).unwrap();
-        sandbox.publish("next.jsonl", &third, &[]).succeeds();
+        sandbox.publish("next.jsonl", &third, &["--include=note"]).succeeds();
         sandbox.run("verify", &[]).succeeds();
         for version in 1..=3 {
             let found = sandbox.run("export", &["--version", &version.to_string(), "--format", "jsonl"]);

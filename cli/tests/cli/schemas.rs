@@ -303,14 +303,15 @@ fn replacing_a_type_names_the_flags_that_keep_its_column_types() {
 }
 
 #[test]
-fn a_rollback_names_the_fields_that_stay() {
+fn a_rollback_leaves_a_later_field_null() {
     let sandbox = Sandbox::new();
     sandbox.publish("1.csv", "id\n1\n", &["--type=P", "--key=id"]).succeeds();
     sandbox.publish("2.csv", "id,colour\n1,red\n", &[]).succeeds();
-    let note = sandbox.run("rollback", &["1"]).succeeds().stderr;
-    assert!(note.contains("version 3 no longer populates P.colour (it reads as null)"), "{note}");
+    sandbox.run("rollback", &["1"]).succeeds();
+    sandbox.exports("id,colour\n1,\n", &[]);
     sandbox.publish("3.csv", "id\n1\n2\n", &["--allow-missing"]).fails(13, &["follow the rollback"]);
-    assert!(!sandbox.run("rollback", &["2"]).succeeds().stderr.contains("no longer populates"));
+    sandbox.run("rollback", &["2"]).succeeds();
+    assert_eq!(sandbox.run("get", &["1", "--version=latest"]).json()["colour"], "red");
 }
 
 #[test]

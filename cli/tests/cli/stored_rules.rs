@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
 
-use hollowcast::internal::prelude::*;
 use hollowcast::internal::rules::{self, Rule, UnverifiedRevision};
 use hollowcast::internal::store::faulty::{self, Faults, FaultyStore};
 use hollowcast::producer::{CycleOptions, Memory, ProducerBuilder};
@@ -212,7 +211,7 @@ async fn a_producer_of_the_library_obeys_on_request_and_is_marked_otherwise() {
     set_price(&mut producer, 1).await.unwrap();
     assert!(producer.state().tags().is_empty(), "consumers see only the tags of the writer");
     producer.stop().await;
-    let mut producer = builder(&dataset).start().await.unwrap();
+    let mut producer = builder(&dataset).skip_stored_rules("a gift").start().await.unwrap();
     set_price(&mut producer, 0).await.unwrap();
     producer.stop().await;
     assert_eq!(unchecked(&sandbox), [3]);
@@ -338,23 +337,33 @@ mod services {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_producer_that_skips_the_rules_warns_once() {
-    hollowcast::internal::warnings::collect(|| ());
+async fn a_producer_that_cannot_check_the_rules_must_skip_them() {
     let sandbox = with_rules(&PRICED);
     let dataset = Dataset::open(sandbox.dataset()).unwrap();
-    for (producer, expected) in [(builder(&dataset).skip_stored_rules("a repair"), 0), (builder(&dataset), 1)]
-    {
-        let (mut producer, mut warnings) = (producer.start().await.unwrap(), Vec::new());
-        for price in 1..=2 {
-            // Makes room, whatever other tests have logged.
-            warnings.extend(hollowcast::internal::warnings::take());
-            set_price(&mut producer, price).await.unwrap();
-        }
-        warnings.extend(hollowcast::internal::warnings::take());
-        let own = format!("{dataset} has stored rules");
-        assert_eq!(warnings.iter().filter(|text| text.contains(&own)).count(), expected, "{warnings:?}");
-        producer.stop().await;
+    let mut producer = builder(&dataset).start().await.unwrap();
+    let refusal = set_price(&mut producer, 7).await.unwrap_err().to_string();
+    assert!(refusal.contains("obey_stored_rules") && refusal.contains("skip_stored_rules"), "{refusal}");
+    assert!(sandbox.run("status", &[]).stdout.contains("this producer cannot check"));
+    producer.stop().await;
+    let mut producer = builder(&dataset).skip_stored_rules("a repair").start().await.unwrap();
+    set_price(&mut producer, 7).await.unwrap();
+    producer.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_running_producer_notices_rules_that_it_cannot_check() {
+    let sandbox = with_rules(&PRICED);
+    sandbox.run("rules", &["--clear"]).succeeds();
+    let mut producer = builder(&Dataset::open(sandbox.dataset()).unwrap()).start().await.unwrap();
+    set_price(&mut producer, 7).await.unwrap();
+    sandbox.run("rules", &PRICED).succeeds();
+    for _ in 0..2 {
+        let refusal = set_price(&mut producer, 0).await.unwrap_err().to_string();
+        assert!(refusal.contains("the dataset has stored rules"), "{refusal}");
     }
+    sandbox.run("rules", &["--clear"]).succeeds();
+    set_price(&mut producer, 8).await.unwrap();
+    producer.stop().await;
 }
 
 mod busy {

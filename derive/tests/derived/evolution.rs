@@ -111,9 +111,13 @@ async fn a_renamed_field_does_not_become_zero() -> Result<()> {
     }
     let (fixture, renamed) = (Fixture::new(), items([Renamed { amount: 5 }]));
     fixture.publish().all(&items([Old { cents: 5 }])).await?;
-    assert_refused(fixture.publish().all(&renamed).await, &["Item.value.cents", "allow_missing"]);
+    assert_refused(
+        fixture.publish().all(&renamed).await,
+        &["value.cents may have been renamed", "allow_missing"],
+    );
+    assert_refused(fixture.publish().allow_missing().all(&renamed).await, &["renamed to value.amount"]);
     assert_unchanged(fixture.publish().all(&items([Aliased { amount: 5 }])).await);
-    assert_delta(fixture.publish().allow_missing().all(&renamed).await);
+    assert_delta(fixture.publish().producer(|it| it.allow_missing("value.cents")).all(&renamed).await);
     assert_eq!(fixture.json().await, r#"{"id":1,"value":{"cents":null,"amount":5}}"#);
 
     // The loss is allowed once, until the field is written again.
@@ -121,8 +125,8 @@ async fn a_renamed_field_does_not_become_zero() -> Result<()> {
     let mut producer = fixture.producer().start().await?;
     producer.declare::<Item<Renamed>>()?;
     producer.stop().await;
-    assert_delta(fixture.publish().all(&items([Old { cents: 7 }])).await);
-    assert_refused(fixture.publish().all(&renamed).await, &["Item.value.cents", "allow_missing"]);
+    assert_delta(fixture.publish().allow_missing().all(&items([Old { cents: 7 }])).await);
+    assert_refused(fixture.publish().all(&renamed).await, &["value.cents", "allow_missing"]);
     Ok(())
 }
 
@@ -139,7 +143,11 @@ async fn an_alias_is_read_after_a_rename_is_undone() -> Result<()> {
     }
     let (fixture, old) = (Fixture::new(), items([Old { cents: 5 }]));
     fixture.publish().all(&old).await?;
-    fixture.publish().allow_missing().all(&items([Renamed { amount: None }])).await?;
+    fixture
+        .publish()
+        .producer(|it| it.allow_missing("value.cents"))
+        .all(&items([Renamed { amount: None }]))
+        .await?;
     assert_eq!(fixture.first::<Item<Reader>>().await?.value.amount, None);
     fixture.publish().allow_missing().all(&old).await?;
     assert_eq!(fixture.first::<Item<Reader>>().await?.value.amount, Some(5));
@@ -158,7 +166,7 @@ async fn a_map_from_a_file_does_not_lose_an_entry_with_none() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_optional_field_may_be_removed_but_not_renamed() -> Result<()> {
+async fn an_optional_field_is_neither_removed_nor_renamed_unasked() -> Result<()> {
     #[derive(Record)]
     struct Noted {
         cents: u32,
@@ -174,9 +182,13 @@ async fn an_optional_field_may_be_removed_but_not_renamed() -> Result<()> {
     let renamed = items([Renamed { cents: 5, remark: Some("net".into()) }]);
     assert_refused(
         fixture.publish().all(&renamed).await,
-        &["Item.value.note would lose its values", "allow_missing"],
+        &["value.note may have been renamed", "allow_missing"],
     );
-    assert_delta(fixture.publish().all(&items([Old { cents: 5 }])).await);
+    assert_refused(
+        fixture.publish().all(&items([Old { cents: 5 }])).await,
+        &["lacks these fields: value.note"],
+    );
+    assert_delta(fixture.publish().allow_missing().all(&items([Old { cents: 5 }])).await);
     Ok(())
 }
 
@@ -254,7 +266,9 @@ async fn a_publication_obeys_rules_and_keeps_other_types() -> Result<()> {
     let fixture = Fixture::new();
     assert_eq!(fixture.publish().all::<Item<i32>>([]).await?.version().0, 1);
     fixture.publish().all(&items(0..100)).await?;
-    assert_delta(fixture.publish().all(&[Shop { name: "Bonn".into() }]).await);
+    assert_delta(
+        fixture.publish().producer(|it| it.keep_type("Item")).all(&[Shop { name: "Bonn".into() }]).await,
+    );
     assert_refused(fixture.publish().all(&[Rekeyed { id: 1, value: 1 }]).await, &["has the key [\"id\"]"]);
     assert_refused(fixture.publish().all(&items(0..3)).await, &["allow_shrink"]);
     hollowcast::internal::rules::change(&fixture.0, "test", "", &|_| Ok(vec!["min-count Item=3".into()]))

@@ -1,11 +1,9 @@
 //! A writer in Rust lists the fields that it lacks, and refuses what would give readers wrong values.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use hollowcast::internal::prelude::*;
-use hollowcast::producer::ProducerBuilder;
 use hollowcast::{Record, Result};
 use serde::Serialize;
 use serde_json::json;
@@ -31,35 +29,17 @@ async fn unfilled(fixture: &Fixture) -> Result<Vec<String>> {
     Ok(Vec::from_iter(standby.unfilled_fields().0.remove("Item").expect("the version has a list")))
 }
 
-#[derive(Clone, Default)]
-struct Warnings(Arc<Mutex<Vec<String>>>);
-
-impl Warnings {
-    fn of(&self, producer: ProducerBuilder) -> ProducerBuilder {
-        let all = self.clone();
-        producer.warnings(move |text| all.0.lock().unwrap().push(text.to_owned()))
-    }
-
-    fn take(&self) -> Vec<String> {
-        std::mem::take(&mut self.0.lock().unwrap())
-    }
-}
-
 #[tokio::test]
 async fn a_loss_is_accepted_once_and_the_next_one_is_refused() -> Result<()> {
     #[derive(Record)]
     struct Nothing {}
-    let (fixture, warnings) = (Fixture::new(), Warnings::default());
-    let publish = || fixture.publish().producer(|producer| warnings.of(producer));
+    let fixture = Fixture::new();
+    let publish = || fixture.publish();
     publish().all(&items([HOME])).await?;
     publish().allow_missing().all(&items([Floor { floor: 2 }])).await?;
-    assert_eq!(warnings.take(), ["version 2 no longer populates Item.Value.zip (it reads as null)"]);
     assert_delta(publish().all(&items([Floor { floor: 3 }])).await);
-    assert_eq!((unfilled(&fixture).await?, warnings.take()), (vec!["Item.Value.zip".to_owned()], vec![]));
-    assert_refused(
-        publish().all(&items([Nothing {}])).await,
-        &["fields: Item.value.floor would lose its values;"],
-    );
+    assert_eq!(unfilled(&fixture).await?, ["Item.Value.zip"]);
+    assert_refused(publish().all(&items([Nothing {}])).await, &["lacks these fields: value.floor;"]);
     publish().all(&items([HOME])).await?;
     assert_eq!(unfilled(&fixture).await?, [""; 0]);
     Ok(())
@@ -100,13 +80,10 @@ async fn each_user_of_a_shared_struct_must_fill_it() -> Result<()> {
     let (fixture, floor) = (Fixture::new(), Floor { floor: 2 });
     fixture.publish().all(&items([Order { billing: HOME, shipping: vec![HOME] }])).await?;
     let split = items([Order { billing: HOME, shipping: vec![floor] }]);
-    assert_refused(fixture.publish().all(&split).await, &["Item.value.shipping.zip would lose its values"]);
+    assert_refused(fixture.publish().all(&split).await, &["lacks these fields: value.", ".zip;"]);
     let flattened = || Flattened { zip: 7, rest: floor };
     let split = items([Order { billing: floor, shipping: vec![flattened()] }]);
-    assert_refused(
-        fixture.publish().all(&split).await,
-        &["fields: Item.value.billing.zip would lose its values;"],
-    );
+    assert_refused(fixture.publish().all(&split).await, &["lacks these fields: value.", ".zip;"]);
     assert_delta(fixture.publish().all(&items([Order { billing: HOME, shipping: vec![flattened()] }])).await);
     Ok(())
 }
@@ -174,19 +151,19 @@ async fn the_first_variant_with_data_is_refused_before_a_record_has_it() -> Resu
 }
 
 #[tokio::test]
-async fn a_new_type_gets_a_warning_with_those_that_it_leaves_behind() -> Result<()> {
+async fn a_new_type_must_keep_those_that_it_leaves_behind() -> Result<()> {
     #[derive(Record)]
     struct Product {
         #[hollowcast(key)]
         id: u32,
     }
-    let (fixture, warnings) = (Fixture::new(), Warnings::default());
-    let publish = || fixture.publish().producer(|producer| warnings.of(producer));
+    let fixture = Fixture::new();
+    let publish = || fixture.publish();
     publish().all(&items([100])).await?;
-    publish().all(&[Product { id: 1 }]).await?;
+    let parts = &["adds the type Product and does not write Item,", r#"`keep_type("Item")`"#];
+    assert_refused(publish().all(&[Product { id: 1 }]).await, parts);
+    publish().producer(|it| it.keep_type("Item")).all(&[Product { id: 1 }]).await?;
     publish().all(&[Product { id: 1 }, Product { id: 2 }]).await?;
-    let [warning] = &warnings.take()[..] else { panic!("there is one warning") };
-    assert!(warning.starts_with("version 2 adds the type Product and does not write Item,"), "{warning}");
     Ok(())
 }
 
@@ -196,13 +173,18 @@ async fn records_that_were_not_declared_show_what_they_lack() -> Result<()> {
     for is_serialized in [false, true] {
         let fixture = Fixture::new();
         fixture.publish().all(&items([HOME])).await?;
-        let mut producer = fixture.producer().start().await?;
-        let upserted = producer.incremental(|writer| match is_serialized {
-            true => writer.upsert_serialized("Item", &lacking),
-            false => writer.upsert_record(&lacking),
-        });
-        upserted.await?;
-        producer.stop().await;
+        for allowed in ["value.floor", "value.zip"] {
+            let mut producer = fixture.producer().allow_missing(allowed).start().await?;
+            let upserted = producer.incremental(|writer| match is_serialized {
+                true => writer.upsert_serialized("Item", &lacking),
+                false => writer.upsert_record(&lacking),
+            });
+            match allowed {
+                "value.zip" => assert_delta(upserted.await),
+                _ => assert_refused(upserted.await, &[r#"`allow_missing("value.zip")`"#]),
+            }
+            producer.stop().await;
+        }
         assert_eq!(unfilled(&fixture).await?, ["Item.Value.zip"]);
     }
     Ok(())
@@ -226,7 +208,11 @@ async fn a_null_that_serde_leaves_out_is_no_loss() -> Result<()> {
     producer.stop().await;
     assert_eq!(unfilled(&fixture).await?, [""; 0]);
 
-    fixture.infer(&[json!({"id": 1, "remark": 5})]).await?;
+    assert_refused(
+        fixture.infer(&[json!({"id": 1, "remark": 5})]).await,
+        &["note may have been renamed to remark"],
+    );
+    fixture.infer(&[json!({"id": 1}), json!({"id": 2})]).await?;
     assert_eq!(unfilled(&fixture).await?, ["Item.note"]);
     Ok(())
 }

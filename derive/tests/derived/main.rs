@@ -33,7 +33,7 @@ use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Consumer, Dataset, Producer, Record, Result, Schema, Store};
 use hollowcast_records::Publish;
 use hollowcast_records::ingest::Source;
-use hollowcast_records::publication::{Input, InputOptions, Publisher, Typed};
+use hollowcast_records::publication::{Checks, Input, InputOptions, Publisher, Typed};
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
@@ -74,7 +74,8 @@ impl Fixture {
             keys: vec!["id".parse().unwrap()],
             columns: columns.iter().map(|column| column.parse().unwrap()).collect(),
             ..InputOptions::default()
-        });
+        })
+        .checks(Checks { allow_shrink: true, ..Checks::default() });
         let sources = vec![Typed { type_name: None, value: Source::open(file.path(), None).unwrap() }];
         let draft = publisher.draft(self.producer(), |_| Ok(Input { sources, deletes: Vec::new() }));
         Box::pin(Box::pin(draft).await.unwrap().publish(CycleOptions::default())).await.unwrap();

@@ -26,7 +26,7 @@ struct Offer {
 
 /// Publishes a version without values, which omits a column as a writer of files would.
 async fn omit(fixture: &Fixture, column: &str) -> Result<()> {
-    let mut producer = fixture.producer().start().await?;
+    let mut producer = fixture.producer().allow_missing(column).start().await?;
     let columns = FieldsByType::of_type("Item", [column.to_owned()]);
     producer.set_omissions(Some(Omissions { columns, ..Omissions::default() }));
     producer.declare::<Bare>()?;

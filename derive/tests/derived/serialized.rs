@@ -137,7 +137,11 @@ async fn a_renamed_list_does_not_read_as_empty() -> Result<()> {
     let fixture = Fixture::new();
     fixture.infer(&[json!({"id": 1, "values": [7]})]).await?;
     assert_refused(first::<Item<Vec<u8>>>(&fixture).await, &["field Item.value:", "check the name"]);
-    fixture.infer(&items([Vec::<u8>::new()])).await?;
+    let renamed = items([Vec::<u8>::new()]);
+    let mut producer = fixture.producer().allow_missing("values").start().await?;
+    producer.infer_type("Item", &["id"], &renamed)?;
+    producer.cycle(|writer| writer.add_serialized("Item", &renamed[0])).await?;
+    producer.stop().await;
     assert!(first::<Item<Vec<u8>>>(&fixture).await?.value.is_empty());
     Ok(())
 }

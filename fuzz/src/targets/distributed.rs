@@ -77,7 +77,11 @@ fn first_records() -> Result<Vec<Vec<u64>>> {
 /// Plans a version with both deltas, a snapshot and the sums of parts.
 async fn begin(dataset: &Dataset) -> Result<(Driver, Plan)> {
     let schema = super::schema::of_sample()?;
-    let producer = Producer::builder(dataset, schema).memory(Memory::Heap).takeover(TakeoverPolicy::TakeOver);
+    let producer = Producer::builder(dataset, schema)
+        .allow_shrink()
+        .allow_missing("*")
+        .memory(Memory::Heap)
+        .takeover(TakeoverPolicy::TakeOver);
     let mut driver = Driver::start(producer.parts(2)).await?;
     let options = CycleOptions { snapshot: true, ..CycleOptions::default() };
     let plan = driver.plan(options, &[Estimate::new(TYPE, 0, 0).tasks(TASKS)]).await?;

@@ -108,5 +108,11 @@ async fn publish(dataset: &Dataset) -> Result<()> {
 }
 
 async fn producer(dataset: &Dataset, takeover: TakeoverPolicy) -> Result<Producer> {
-    Ok(Producer::builder(dataset, Schema::default()).memory(Memory::Heap).takeover(takeover).start().await?)
+    Ok(Producer::builder(dataset, Schema::default())
+        .allow_shrink()
+        .allow_missing("*")
+        .memory(Memory::Heap)
+        .takeover(takeover)
+        .start()
+        .await?)
 }

@@ -50,7 +50,7 @@ impl Catalogue {
         let options = InputOptions {
             type_name: Some("Product".to_owned()),
             keys: vec![Typed { type_name: None, value: vec!["id".to_owned()] }],
-            allow_missing: self.is_forced,
+            allow_missing_fields: Vec::from_iter(self.is_forced.then(|| "*".to_owned())),
             widen: self.is_forced,
             ..InputOptions::default()
         };

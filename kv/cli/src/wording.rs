@@ -51,14 +51,14 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         | Advice::AddKey(_)
         | Advice::Adopt
         | Advice::AllowEmpty
-        | Advice::AllowMissing
-        | Advice::AllowMissingOrDropType(_)
+        | Advice::AllowMissing(_)
         | Advice::AllowShrink
         | Advice::ChooseType
         | Advice::ExportAndWiden(_)
         | Advice::Fill { .. }
         | Advice::Include(_)
-        | Advice::MergeOrAllowMissing
+        | Advice::KeepType(_)
+        | Advice::Merge
         | Advice::NamePlan
         | Advice::NewColumn
         | Advice::NewType

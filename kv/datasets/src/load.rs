@@ -145,7 +145,7 @@ fn without_advice(error: InputError) -> InputError {
     if let InputError::Refused { file, line, source } = &error
         && let Some(MissingFields { fields, .. }) = source.downcast_ref()
     {
-        return Fault::value("a column with this name", "none").within(fields).at(file, *line);
+        return Fault::value("a column with this name", "none").within(&fields.join(", ")).at(file, *line);
     }
     error
 }

@@ -48,7 +48,6 @@ pub(crate) enum Context<'a> {
 pub(crate) struct Misspelling {
     /// The right spelling.
     advice: String,
-    pub(crate) compares_another_field: bool,
     condition: Condition,
 }
 
@@ -66,10 +65,9 @@ impl Misspelling {
                 .into_iter()
                 .find_map(|name| Some(Path::find(schema, record, name).ok()?.name()))
         };
-        let (later, own) =
-            (later_conditions(text, text.len() - value.len(), &field_of), field_of(&condition.field));
-        let starts = [0].into_iter().chain(later.iter().map(|(start, _)| *start));
-        let ends = later.iter().map(|(start, _)| *start).chain([text.len()]);
+        let later = later_conditions(text, text.len() - value.len(), &field_of);
+        let starts = [0].into_iter().chain(later.iter().copied());
+        let ends = later.iter().copied().chain([text.len()]);
         let parts: Vec<_> = starts.zip(ends).map(|(start, end)| &text[start..end]).collect();
         let value = value.trim();
         let has_or = parts[..later.len()].iter().any(|part| is_or_not(split_connective(part).1));
@@ -87,8 +85,7 @@ impl Misspelling {
         } else {
             context.advice(None)
         };
-        let compares_another_field = later.iter().any(|(_, field)| field.is_some() && *field != own);
-        Some(Self { advice, compares_another_field, condition })
+        Some(Self { advice, condition })
     }
 
     /// Says how the filter `text` is read, and how to write it.
@@ -179,12 +176,8 @@ fn is_separator(letter: char) -> bool {
     letter.is_whitespace() || SEPARATORS.contains(&letter)
 }
 
-/// Finds the conditions in the value that begins at `from`. Returns where each begins, and its field if the type has it.
-fn later_conditions(
-    text: &str,
-    mut from: usize,
-    field_of: &dyn Fn(&str) -> Option<String>,
-) -> Vec<(usize, Option<String>)> {
+/// Finds the conditions in the value that begins at `from`. Returns where each begins.
+fn later_conditions(text: &str, mut from: usize, field_of: &dyn Fn(&str) -> Option<String>) -> Vec<usize> {
     let (lower, first, mut found) = (text.to_ascii_lowercase(), from, Vec::new());
     let is_sign = |at: usize| {
         text[at..].starts_with(SIGNS) || ["!=", "^=", "~="].iter().any(|it| text[at..].starts_with(it))
@@ -201,13 +194,13 @@ fn later_conditions(
         };
         // Operators of words also occur in prose, as in "A price like no other".
         let mut names = starts.iter().rev().filter(|start| is_sign(at) || follows_connective(**start));
-        let known = names.find_map(|start| Some((*start, Some(field_of(&before[*start..])?))));
+        let known = names.find(|start| field_of(&before[**start..]).is_some()).copied();
         // The name may be left out, as in `name>=a AND <b`, or have a typing error.
         let unknown = starts.first().and_then(|last| {
             [before.len(), *last].into_iter().find(|start| is_sign(at) && follows_connective(*start))
         });
-        if let Some((start, field)) = known.or(unknown.map(|start| (start, None))) {
-            found.push((from + start, field));
+        if let Some(start) = known.or(unknown) {
+            found.push(from + start);
             from = at + 1;
         }
     }

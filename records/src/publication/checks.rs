@@ -6,16 +6,13 @@ use std::str::FromStr;
 use hollowcast::producer::{CountChange, DanglingReferences, Limit, MinimumCount, ProducerBuilder};
 use serde::Deserialize;
 
-use super::Rules;
-use super::removal::{EmptiedUpTo, RemovedKeysUpTo};
-
 /// Checks of the new version; if one fails, nothing is published.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "clap", derive(clap::Args))]
 #[cfg_attr(feature = "clap", command(next_help_heading = "Validation"))]
 pub struct Checks {
-    /// Allow files to remove more than half of the keys; this check applies to complete files of a type with 100 records or more
+    /// Allow complete files to remove any number of keys; by default, they may remove 10% of the keys of a type, or 5 if that is more
     #[cfg_attr(feature = "clap", arg(long))]
     pub allow_shrink: bool,
     /// Refuse a version with fewer records: `100` for each type, `Airport=100` for one type
@@ -23,8 +20,8 @@ pub struct Checks {
     pub min_count: Vec<OfType<u64>>,
     /// Refuse a version that loses more records than this: `10%`, `1000`, `Airport=10%`
     ///
-    /// A limit above half also allows complete files to remove that many keys; a lower one leaves the check of removed keys at half. For that check, a
-    /// limit that names the type prevails.
+    /// A limit above the default for removed keys also allows complete files to remove that many keys. For that, a limit that names the
+    /// type prevails.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]LIMIT"))]
     pub max_shrink: Vec<OfType<CountLimit>>,
     /// Refuse a larger rise or fall of the record count: `10%`, `1000`, `Airport=10%`
@@ -39,15 +36,7 @@ impl Checks {
     /// Adds the checks to `producer`.
     #[must_use]
     pub fn add_to(&self, producer: ProducerBuilder) -> ProducerBuilder {
-        self.add_with_rules(&Rules::default(), producer)
-    }
-
-    /// Adds `rules` and the checks to `producer`.
-    pub(super) fn add_with_rules(&self, rules: &Rules, producer: ProducerBuilder) -> ProducerBuilder {
-        let mut producer = rules.add_to(producer);
-        if !self.allow_shrink {
-            producer = producer.validator(self.removed_keys(rules));
-        }
+        let mut producer = if self.allow_shrink { producer.allow_shrink() } else { producer };
         for OfType { type_name, value } in self.min_count.clone() {
             producer = producer.validator(MinimumCount { type_name, records: value });
         }
@@ -61,24 +50,6 @@ impl Checks {
             true => producer.validator(DanglingReferences::default()),
             false => producer,
         }
-    }
-
-    /// Adds the checks and `rules` to a producer whose cycles allow empty types. To empty a type then counts as the
-    /// removal of its keys.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn add_to_feed_with_rules(&self, rules: &Rules, producer: ProducerBuilder) -> ProducerBuilder {
-        let producer = self.add_with_rules(rules, producer);
-        match self.allow_shrink {
-            true => producer,
-            false => producer.validator(EmptiedUpTo(self.removed_keys(rules))),
-        }
-    }
-
-    /// Returns the default check of removed keys, with the limits that can raise it above half.
-    fn removed_keys(&self, rules: &Rules) -> RemovedKeysUpTo {
-        let removals = rules.max_removed.iter().map(|rule| &rule.0);
-        RemovedKeysUpTo(self.max_shrink.iter().chain(removals).cloned().collect())
     }
 }
 

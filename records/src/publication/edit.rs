@@ -1,6 +1,7 @@
 //! Changes of single records, as a command line states them.
 
 use hollowcast::advice::{Advice, Message};
+use hollowcast::internal::producer::Caveats;
 use hollowcast::schema::{FieldKind, FieldPath, Logical, Schema, Type, TypeIndex};
 use hollowcast::state::{Row, Table};
 use hollowcast::tools::json::JsonPrinter;
@@ -110,5 +111,12 @@ impl<'s> Edit<'s> {
 fn changes(input: TypeInput) -> Records {
     let options = InputOptions { content: Content::Merges, ..InputOptions::default() };
     // A schema without types leaves that of the dataset as it is.
-    Records { types: vec![input], origin: None, omissions: None, schema: Schema::default(), options }
+    Records {
+        types: vec![input],
+        origin: None,
+        omissions: None,
+        caveats: Caveats::default(),
+        schema: Schema::default(),
+        options,
+    }
 }

@@ -27,18 +27,17 @@ impl Classify for OptionsError {
 #[derive(Debug, thiserror::Error)]
 #[error("{}", Message::of(self))]
 pub(super) enum Mismatch {
-    MissingColumns { type_name: String, columns: String, fill: Advice },
-    OmittedFields { type_name: String, columns: String },
-    MovedColumn { type_name: String, column: String, fill: Advice },
-    RenamedColumns { type_name: String, missing: String, new: String, fill: Advice },
+    MissingColumns { type_name: String, columns: String, fill: Advice, allow: Advice },
+    OmittedFields { type_name: String, columns: String, allow: Advice },
+    MovedColumn { type_name: String, column: String, fill: Advice, allow: Advice },
+    RenamedColumns { type_name: String, missing: String, new: String, fill: Advice, allow: Advice },
     NewColumns { type_name: String, columns: String },
-    NarrowFile { file: String, column: String, archive: Option<String>, fill: Option<Advice> },
+    NarrowFile { file: String, column: String, archive: Option<String>, fill: Option<Advice>, allow: Advice },
     OnlySchema { files: String },
     MergedTwice { key: String },
     MisreadKey { type_name: String, key: String },
     SchemaBreak { reasons: Vec<String> },
     WiderFields { reasons: Vec<String> },
-    LostFields { fields: Vec<String> },
 }
 
 impl Classify for Mismatch {
@@ -50,32 +49,37 @@ impl Classify for Mismatch {
         let lack = |type_name, columns| {
             Message::new("the ") + Term::Files + format!(" of {type_name} lack these columns: {columns}")
         };
+        let allow_or_drop = |allow: &Advice, type_name: &String| {
+            Message::from(allow.clone())
+                + " to store null, or "
+                + Advice::DropType(type_name.clone())
+                + " to remove their fields"
+        };
         Some(match self {
-            Self::MissingColumns { type_name, columns, fill } => {
-                let advice = Advice::AllowMissingOrDropType(type_name.clone());
+            Self::MissingColumns { type_name, columns, fill, allow } => {
                 lack(type_name, columns)
                     + "; add them, or "
-                    + advice
+                    + allow_or_drop(allow, type_name)
                     + "; if another column has the values, "
                     + fill.clone()
             }
-            Self::OmittedFields { type_name, columns } => {
+            Self::OmittedFields { type_name, columns, allow } => {
                 let facts =
                     format!("{type_name} has published these columns, which are to be left out: {columns}; ");
-                Message::new(facts) + Advice::AllowMissingOrDropType(type_name.clone())
+                Message::new(facts) + allow_or_drop(allow, type_name)
             }
-            Self::MovedColumn { type_name, column, fill } => {
+            Self::MovedColumn { type_name, column, fill, allow } => {
                 let facts = format!(
                     "column {column} of {type_name} fills only fields of other names; to keep its own, also "
                 );
-                Message::new(facts) + fill.clone() + ", or " + Advice::AllowMissing + " to store null"
+                Message::new(facts) + fill.clone() + ", or " + allow.clone() + " to store null"
             }
-            Self::RenamedColumns { type_name, missing, new, fill } => {
+            Self::RenamedColumns { type_name, missing, new, fill, allow } => {
                 let facts =
                     lack(type_name, missing) + format!(", and have new ones: {new}") + if_renamed(fill);
                 facts
                     + "; otherwise restore the names, or "
-                    + Advice::AllowMissing
+                    + allow.clone()
                     + " to store null in the old fields"
             }
             Self::NewColumns { type_name, columns } => {
@@ -85,9 +89,9 @@ impl Classify for Mismatch {
             Self::NarrowFile { file, column, archive: Some(advice), .. } => {
                 format!("{file} lacks the column {column} of the other files; {advice}").into()
             }
-            Self::NarrowFile { file, column, archive: None, fill } => {
+            Self::NarrowFile { file, column, archive: None, fill, allow } => {
                 let facts = format!("{file} lacks the column {column} of the other files");
-                let refusal = Message::new(facts) + "; add it, or " + Advice::AllowMissing + " to store null";
+                let refusal = Message::new(facts) + "; add it, or " + allow.clone() + " to store null";
                 refusal + fill.as_ref().map(if_renamed).unwrap_or_default()
             }
             Self::OnlySchema { files } => {
@@ -109,14 +113,6 @@ impl Classify for Mismatch {
                     + Term::WidenOption
                     + " in a cycle with all records of the types that have these fields, or ";
                 widen + Advice::AcceptBreak + " to replace the schema of the dataset:" + lines(reasons)
-            }
-            Self::LostFields { fields } => {
-                let facts =
-                    Message::new(format!("the producer no longer writes some fields: {}", fields.join(", ")));
-                facts
-                    + "; restore them, or if no consumer needs them, "
-                    + Advice::AllowMissing
-                    + " (AllowMissing in Go, allowMissing in Java) or set HOLLOWCAST_ALLOW_MISSING=1 for one version"
             }
             Self::SchemaBreak { reasons } => {
                 let facts = Message::new("the schema is incompatible with the dataset; ");

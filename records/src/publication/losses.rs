@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use hollowcast::advice::{Advice, Message};
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::producer::Remembered;
-use hollowcast::internal::unfilled::{FieldsByType, Guard, NextVersion, fields_of, refused_losses};
+use hollowcast::internal::producer::{Caveats, Remembered};
+use hollowcast::internal::unfilled::{AllowMissing, FieldsByType, NextVersion, fields_of, refused_losses};
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, Result, State};
 
 use super::error::Mismatch;
-use super::members::{Differences, Missing, Share, Zeroed, top_level_fields};
+use super::members::{Differences, Missing, Zeroed, top_level_fields};
 use super::types::TypeInput;
 use super::{Content, InputOptions};
 use crate::ingest::{EncodeOptions, InputError, MissingFields, Order, encode_with};
@@ -31,7 +31,7 @@ pub(super) struct Lacking {
     /// The stored fields that their records lack.
     pub(super) fields: BTreeSet<String>,
     /// Those for which a changed record is refused.
-    refused: BTreeSet<String>,
+    pub(super) refused: BTreeSet<String>,
 }
 
 impl LossCheck<'_> {
@@ -46,7 +46,8 @@ impl LossCheck<'_> {
         let fields_of =
             |column: &str| stored.iter().find(|(name, _)| *name == column).map(|(_, fields)| fields);
         let unfilled = self.unfilled_columns(&input.name);
-        let is_guarded = !self.options.allow_missing && self.options.content == Content::Complete;
+        let allowed = self.options.allowed_missing();
+        let is_guarded = !allowed.any_lacking && self.options.content == Content::Complete;
         let mut narrow = BTreeSet::new();
         for (source, file) in input.sources.iter().zip(files) {
             if !file.side.seen() || source.is_json() {
@@ -55,7 +56,9 @@ impl LossCheck<'_> {
             narrow.extend(all.difference(&names(file)).cloned());
         }
         // After a rename in some files, the loss of the old name is the one to report.
-        let refused = narrow.iter().filter(|column| is_guarded && !unfilled.contains(*column));
+        let is_named = |column: &str| allowed.names_column(&input.name, column);
+        let refused =
+            narrow.iter().filter(|column| is_guarded && !unfilled.contains(*column) && !is_named(column));
         let Some(column) = refused.min_by_key(|column| fields_of(column).is_none()) else {
             return Ok(narrow);
         };
@@ -67,56 +70,50 @@ impl LossCheck<'_> {
         let fill = fields_of(column).map(|_| input.fill_advice(std::slice::from_ref(column), &new));
         let (file, archive) = (source.name().to_owned(), input.archive_advice());
         let lost = FieldsByType::of_type(&input.name, fields_of(column).into_iter().flatten().cloned());
-        Err(losing(Mismatch::NarrowFile { file, column: column.clone(), archive, fill }.into(), lost))
+        let allow = input.allow_advice(std::slice::from_ref(column));
+        Err(losing(Mismatch::NarrowFile { file, column: column.clone(), archive, fill, allow }.into(), lost))
     }
 
-    /// Refuses complete files that lack columns of `schema`, unless that was accepted before, or they are rare members.
+    /// Refuses complete files that lack columns of `schema`, before their records are read. `new` are the columns that become fields.
     ///
-    /// `new` are the columns that become fields. Returns the notes on rare members.
+    /// Members that may just be rare are left to the gate, which counts their values.
     pub(super) fn refuse_missing(
         self,
         input: &TypeInput,
         records: &ObjectShape,
         schema: &Schema,
         new: &[String],
-    ) -> Result<Vec<String>> {
-        let InputOptions { allow_missing, content, accept_break, ref drop_types, schema: ref given, .. } =
-            *self.options;
-        if allow_missing || content != Content::Complete {
-            return Ok(Vec::new());
+    ) -> Result<()> {
+        let (options, allowed) = (self.options, self.options.allowed_missing());
+        if allowed.any_lacking || options.content != Content::Complete {
+            return Ok(());
         }
         let differences = Differences::of(records, schema, &input.name);
+        let mut accepted = allowed.named_fields(schema, &input.name);
         // With an accepted break, a refusal replaces the schema, and so removes the unfilled fields.
-        let accepted = match accept_break && given.is_none() {
-            true => BTreeSet::new(),
-            false => self.accepted(input, schema, differences.lacking(|_| true)),
-        };
-        let is_replaced = given.is_some() && accept_break || drop_types.contains(&input.name);
-        let stored: BTreeSet<_> = self.stored_fields(input);
-        let (mut refused, mut notes) = (Vec::new(), Vec::new());
-        for missing in &differences.missing {
-            let is_stored = missing.fields.iter().any(|field| stored.contains(field));
-            let is_guarded = !missing.is_nested() || missing.may_be_null && is_stored && !is_replaced;
-            let is_accepted = is_stored && missing.fields.iter().all(|field| accepted.contains(field));
-            if !is_guarded
-                || is_accepted
-                || self.remembered.has_accepted_omission(&input.name, &missing.column)
-            {
-                continue;
-            }
-            let may_be_rare = missing.is_nested() || input.is_json();
-            match self.newest.filter(|_| may_be_rare).and_then(|newest| missing.share(newest, &input.name)) {
-                Some(Share { count: 0, .. }) => {}
-                Some(share) if share.is_rare() => notes.push(format!(
-                    "no record of {} has the member {} any more; {} of {} had it",
-                    input.name, missing.column, share.count, share.all
-                )),
-                // A distributed build has no stored records to count.
-                None if missing.is_nested() && !input.has_only_types() => {}
-                _ => refused.push(missing),
-            }
+        let may_break = options.accept_break && options.schema.is_none();
+        if !may_break {
+            accepted.extend(self.accepted(input, schema, differences.lacking(|_| true)));
         }
-        if refused.is_empty() { Ok(notes) } else { Err(refusal(input, &refused, new, &stored)) }
+        let stored = self.stored_fields(input);
+        let has_records =
+            self.newest.and_then(|newest| newest.table(&input.name)).is_some_and(|it| !it.is_empty());
+        let is_refused = |missing: &&Missing| {
+            let is_stored = missing.fields.iter().any(|field| stored.contains(field));
+            let is_counted = missing.is_nested
+                || input.is_json()
+                    && missing.may_be_null
+                    && is_stored
+                    && has_records
+                    && !input.is_renamed(&missing.column);
+            let is_accepted =
+                !missing.fields.is_empty() && missing.fields.iter().all(|field| accepted.contains(field));
+            !is_counted
+                && !is_accepted
+                && !self.remembered.has_accepted_omission(&input.name, &missing.column)
+        };
+        let refused: Vec<_> = differences.missing.iter().filter(is_refused).collect();
+        if refused.is_empty() { Ok(()) } else { Err(refusal(input, &refused, new, &stored)) }
     }
 
     /// Returns a note on each field that gets an invented value, because some objects of JSON leave it out.
@@ -152,7 +149,9 @@ impl LossCheck<'_> {
     }
 
     /// Finds the fields of `schema` that the inspected files lack, and lets changed records lack the accepted ones.
-    pub(super) fn settle(self, input: &mut TypeInput, schema: &Schema) {
+    ///
+    /// Adds what the gate must know about these fields to `caveats`.
+    pub(super) fn settle(self, input: &mut TypeInput, schema: &Schema, caveats: &mut Caveats) {
         let Some(records) = input.records.get() else { return };
         let listed = self.remembered.unfilled.get(&input.name).cloned().unwrap_or_default();
         let (differences, columns) =
@@ -160,7 +159,13 @@ impl LossCheck<'_> {
         let is_narrow = |column: &str| input.narrow.get().is_some_and(|narrow| narrow.contains(column));
         let narrow =
             columns.iter().filter(|(column, _)| is_narrow(column)).flat_map(|(_, fields)| fields.clone());
+        let omitted =
+            differences.lacking(|it| self.remembered.has_accepted_omission(&input.name, &it.column));
+        caveats.accepted.merge(FieldsByType::of_type(&input.name, omitted));
         if self.options.content == Content::Complete {
+            // A frame of a distributed build has all members of its structs.
+            let sparse = differences.lacking(|it| input.is_json() || it.is_nested && !input.has_only_types());
+            caveats.sparse.merge(FieldsByType::of_type(&input.name, sparse));
             let mut fields = differences.lacking(|_| true);
             fields.extend(narrow);
             // Files without columns say nothing about them.
@@ -168,30 +173,35 @@ impl LossCheck<'_> {
             input.lacking = Some(Lacking { fields, refused: BTreeSet::new() });
             return;
         }
-        let mut fields = differences.lacking(|missing| !missing.is_nested());
+        let mut fields = differences.lacking(|missing| !missing.is_nested);
         fields.extend(narrow);
         let is_merge = self.options.content == Content::Merges;
-        let mut accepted = listed;
-        if !is_merge && !self.options.allow_missing {
+        let (mut accepted, allowed) = (listed, self.options.allowed_missing());
+        if !is_merge && !allowed.any_lacking {
             accepted.extend(self.accepted(input, schema, fields.clone()));
         }
-        let is_optional = |(column, fields): &&(&str, Vec<String>)| {
-            !fields.is_empty() && fields.iter().all(|field| accepted.contains(field))
-                || self.remembered.has_accepted_omission(&input.name, column)
+        let allow = |input: &mut TypeInput, accepted: &BTreeSet<String>| {
+            let is_optional = |(column, fields): &&(&str, Vec<String>)| {
+                !fields.is_empty() && fields.iter().all(|field| accepted.contains(field))
+                    || self.remembered.has_accepted_omission(&input.name, column)
+            };
+            let optional: Vec<_> =
+                columns.iter().filter(is_optional).map(|(column, _)| (*column).to_owned()).collect();
+            input.sources.iter_mut().for_each(|source| source.allow_missing(&optional));
         };
-        let optional: Vec<_> =
-            columns.iter().filter(is_optional).map(|(column, _)| (*column).to_owned()).collect();
-        input.sources.iter_mut().for_each(|source| source.allow_missing(&optional));
-        let refused = &fields - &accepted;
-        if !is_merge {
+        let (lost, named) = (&fields - &accepted, allowed.named_fields(schema, &input.name));
+        if is_merge {
+            allow(input, &accepted);
+            let is_allowed = |field: &String| allowed.any_lacking || named.contains(field);
+            if !lost.iter().any(is_allowed) || !self.adds_partial_record(input, schema) {
+                fields.clear();
+            }
+        } else {
             // A few records of JSON often lack a member that others have, and null is then no invented value.
             fields.extend(differences.lacking(|missing| !(missing.may_be_null && input.is_json())));
-        } else if refused.is_empty()
-            || !self.options.allow_missing
-            || !self.adds_partial_record(input, schema)
-        {
-            fields.clear();
         }
+        allow(input, &(&accepted | &named));
+        let refused = &lost - &named;
         input.lacking = Some(Lacking { fields, refused });
     }
 
@@ -202,7 +212,7 @@ impl LossCheck<'_> {
         let lacking = FieldsByType::of_type(&input.name, lacking);
         // Even changes lose a field if only some records have a value, because columns are often partly null.
         let next = NextVersion { schema, lacking: &lacking, is_complete: true };
-        for loss in refused_losses(newest, &self.remembered.unfilled, next, Guard::Everything) {
+        for loss in refused_losses(newest, &self.remembered.unfilled, next, &AllowMissing::default()) {
             accepted.remove(&loss.name);
         }
         accepted
@@ -228,6 +238,13 @@ impl LossCheck<'_> {
 }
 
 impl TypeInput {
+    fn allow_advice(&self, columns: &[String]) -> Advice {
+        // The members of a union are lost together.
+        Advice::AllowMissing(
+            columns.iter().flat_map(|it| it.split('|')).map(|it| self.with_type(it)).collect(),
+        )
+    }
+
     /// Adds the way out to the refusal of a changed record that lacks fields.
     pub(super) fn explain_lacking(&self, error: Error) -> Error {
         let Some(Lacking { refused, .. }) = self.lacking.as_ref().filter(|it| !it.refused.is_empty()) else {
@@ -245,22 +262,28 @@ pub(super) fn lacks_fields(error: &InputError) -> bool {
 
 fn refusal(input: &TypeInput, refused: &[&Missing], new: &[String], stored: &BTreeSet<String>) -> Error {
     let columns: Vec<_> = refused.iter().map(|missing| missing.column.clone()).collect();
-    let (type_name, missing) = (input.name.clone(), columns.join(", "));
+    let (type_name, missing, allow) = (input.name.clone(), columns.join(", "), input.allow_advice(&columns));
     let lost = refused.iter().flat_map(|missing| &missing.fields).filter(|field| stored.contains(*field));
     let lost = FieldsByType::of_type(&input.name, lost.cloned());
     let mismatch = if columns.iter().all(|column| input.omissions.contains(column)) {
-        Mismatch::OmittedFields { type_name, columns: missing }
+        Mismatch::OmittedFields { type_name, columns: missing, allow }
     } else if let Some(column) = columns.iter().find(|column| input.is_renamed(column)) {
         let fill = input.fill_advice(std::slice::from_ref(column), &[]);
-        Mismatch::MovedColumn { type_name, column: column.clone(), fill }
+        Mismatch::MovedColumn { type_name, column: column.clone(), fill, allow }
     } else if new.is_empty() {
-        Mismatch::MissingColumns { type_name, columns: missing, fill: input.fill_advice(&columns, new) }
+        Mismatch::MissingColumns {
+            type_name,
+            columns: missing,
+            fill: input.fill_advice(&columns, new),
+            allow,
+        }
     } else {
         Mismatch::RenamedColumns {
             type_name,
             missing,
             new: new.join(", "),
             fill: input.fill_advice(&columns, new),
+            allow,
         }
     };
     losing(mismatch.into(), lost)

@@ -2,14 +2,9 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use hollowcast::State;
-use hollowcast::dynamic::{DynamicStruct, DynamicValue};
-use hollowcast::internal::prelude::*;
 use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::infer::{ObjectShape, Shape};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructIndex, Type};
-use hollowcast::state::Row;
-use rayon::prelude::*;
 
 /// The fields that no record of some files has, and the members that have no field.
 #[derive(Debug, Default)]
@@ -30,8 +25,7 @@ pub(super) struct Missing {
     pub(super) column: String,
     /// Its stored fields, as in [`StoredField::name`].
     pub(super) fields: Vec<String>,
-    /// The names of the fields that lead to it from a record.
-    path: Vec<String>,
+    pub(super) is_nested: bool,
     /// Whether a stored value shows that a file had it. A default does not.
     pub(super) may_be_null: bool,
 }
@@ -57,17 +51,10 @@ pub(super) struct Share {
     pub(super) all: u64,
 }
 
-impl Share {
-    /// Rare members come and go.
-    pub(super) fn is_rare(self) -> bool {
-        2 * self.count <= self.all
-    }
-}
-
 impl Differences {
     /// Compares `records` with a type. There are no differences if `schema` lacks it, or if the files have no columns.
     pub(super) fn of(records: &ObjectShape, schema: &Schema, type_name: &str) -> Self {
-        let mut search = Search { schema, path: Vec::new(), found: Self::default() };
+        let mut search = Search { schema, found: Self::default() };
         if let Some(index) = schema.find_type(type_name).filter(|_| !records.members().is_empty()) {
             let structure = schema.record_type(index).structure;
             search.object(Holder::of(structure), records, "");
@@ -80,32 +67,6 @@ impl Differences {
         let fields =
             self.missing.iter().filter(|missing| chosen(missing)).flat_map(|missing| &missing.fields);
         fields.filter(|field| !self.present.contains(*field)).cloned().collect()
-    }
-}
-
-impl Missing {
-    pub(super) fn is_nested(&self) -> bool {
-        self.path.len() > 1
-    }
-
-    /// Counts the records of `newest` that have it. Returns `None` if there are no records, or no such field.
-    pub(super) fn share(&self, newest: &State, type_name: &str) -> Option<Share> {
-        let (schema, table) = (newest.schema(), newest.table(type_name).filter(|table| !table.is_empty())?);
-        let structure = schema.record_type(schema.find_type(type_name)?).structure;
-        let (mut path, mut parent) = (Vec::new(), Some(structure));
-        for name in &self.path {
-            let field = schema.structure(parent?).fields.iter().find(|field| field.shown_name() == name)?;
-            parent = inner_struct(schema, field);
-            path.push(field);
-        }
-        let has = |row: &Row<'_>| {
-            row.with_whole(|record| {
-                has_value(DynamicValue::Struct(DynamicStruct::new(schema, structure, record)), &path)
-            })
-        };
-        let parts: Vec<_> = table.parts().collect();
-        let count = parts.into_par_iter().map(|rows| rows.filter(has).count() as u64).sum();
-        Some(Share { count, all: table.len() })
     }
 }
 
@@ -134,8 +95,6 @@ impl Holder {
 
 struct Search<'s> {
     schema: &'s Schema,
-    /// The names of the fields that lead to the current column.
-    path: Vec<String>,
     found: Differences,
 }
 
@@ -169,7 +128,6 @@ impl Search<'_> {
                 }
                 continue;
             };
-            self.path.push(name.to_owned());
             let column = format!("{prefix}{name}");
             match (&field.kind, value_type(schema, field), shape.object()) {
                 (_, Some(value_type), _) => {
@@ -183,7 +141,6 @@ impl Search<'_> {
                 }
                 _ => {}
             }
-            self.path.pop();
         }
         let unknown = object.members().iter().filter(|it| members.contains_key(&it.name[..]));
         let unknown = unknown.filter(|member| !has_only_nulls(&member.shape));
@@ -204,8 +161,12 @@ impl Search<'_> {
     }
 
     fn miss(&mut self, prefix: &str, name: &str, fields: Vec<String>, may_be_null: bool) {
-        let path = self.path.iter().cloned().chain([name.to_owned()]).collect();
-        self.found.missing.push(Missing { column: format!("{prefix}{name}"), fields, path, may_be_null });
+        self.found.missing.push(Missing {
+            column: format!("{prefix}{name}"),
+            fields,
+            is_nested: !prefix.is_empty(),
+            may_be_null,
+        });
     }
 }
 
@@ -223,14 +184,6 @@ fn value_type<'s>(schema: &'s Schema, field: &'s Field) -> Option<&'s Type> {
     match &field.kind {
         FieldKind::Slot { value_type, .. } => Some(value_type),
         FieldKind::Group(group) => schema.optional_value(*group)?.value_type(),
-    }
-}
-
-/// Returns the struct or group whose members are within a field.
-fn inner_struct(schema: &Schema, field: &Field) -> Option<StructIndex> {
-    match (value_type(schema, field).map(Type::innermost), &field.kind) {
-        (Some(Type::Struct(inner)), _) | (None, FieldKind::Group(inner)) => Some(*inner),
-        _ => None,
     }
 }
 
@@ -270,18 +223,4 @@ fn has_only_nulls(shape: &Shape) -> bool {
     let has_scalars =
         [shape.boolean, shape.integer, shape.float, shape.text].iter().any(|side| side.count > 0);
     shape.null.seen() && !has_scalars && shape.list().is_none() && shape.object().is_none()
-}
-
-/// Whether a value has something other than null at a path, in any element of its lists.
-fn has_value<'a>(value: DynamicValue<'a>, path: &[&'a Field]) -> bool {
-    match (value, path) {
-        (DynamicValue::Null, _) => false,
-        (DynamicValue::List(list), [_, ..]) => list.iter().flatten().any(|element| has_value(element, path)),
-        (DynamicValue::Struct(inner), _) => match (inner.as_optional(), path) {
-            (Some(value), _) => value.is_ok_and(|value| has_value(value, path)),
-            (None, [field, rest @ ..]) => inner.value(field).is_ok_and(|value| has_value(value, rest)),
-            (None, []) => true,
-        },
-        _ => true,
-    }
 }

@@ -31,7 +31,6 @@ mod reading_advice;
 mod records;
 mod references;
 mod remedies;
-mod removal;
 mod rollback;
 mod row_count;
 mod rules;
@@ -48,7 +47,8 @@ use std::path::PathBuf;
 
 use hollowcast::advice::Message;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::producer::{Caveats, Remembered};
+use hollowcast::internal::unfilled::{AllowMissing, FieldNames, fields_of};
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::InferenceError;
@@ -128,13 +128,19 @@ pub struct InputOptions {
     pub new_column: bool,
     /// Allows complete files to widen fields that cannot hold their values.
     pub widen: bool,
-    /// Allows files without all columns of their type.
+    /// Allows files without all columns of their type, but neither a rename nor an emptied column.
     pub allow_missing: bool,
+    /// The fields that may lose their values in any way, as `[TYPE=]FIELD`.
+    pub allow_missing_fields: Vec<String>,
     /// Allows files that do not match the dataset to get a new schema.
     pub accept_break: bool,
 }
 
 impl InputOptions {
+    fn allowed_missing(&self) -> AllowMissing {
+        AllowMissing::new(self.allow_missing, &self.allow_missing_fields)
+    }
+
     fn encode_options(&self) -> EncodeOptions<'static> {
         // The search for the schema has refused numbers in the text fields that these options do not concern.
         let converts_to_text = self.widen || !self.columns.is_empty();
@@ -170,7 +176,7 @@ impl Input {
         self.prepare_known(options, known_schema(stored, options)?, (stored, None, None), progress, notice)
     }
 
-    /// Runs [`Input::prepare_with_advice`]. With the `newest` version, files may lack the fields that it does not fill, and JSON the members that few of its records have.
+    /// Runs [`Input::prepare_with_advice`]. With the `newest` version, files may lack the fields that it does not fill.
     fn prepare_after(
         self,
         options: &InputOptions,
@@ -208,7 +214,12 @@ impl Input {
         let mut options = InputOptions { new_type: true, allow_missing: true, ..options.clone() };
         let files = Self { sources: self.sources, deletes: Vec::new() };
         let mut records = if infers {
-            files.prepare_known(&options, Some(schema), (stored, newest, None), progress, notice)?
+            let declared = schema.types().iter().flat_map(|known| fields_of(&schema, &known.name));
+            let declared: Vec<_> = declared.map(|field| field.name).collect();
+            let mut records =
+                files.prepare_known(&options, Some(schema), (stored, newest, None), progress, notice)?;
+            records.caveats.included.iter_mut().for_each(|included| included.extend(&declared));
+            records
         } else {
             options.schema = Some(schema.clone());
             let mut types = TypeInput::group(files, &options, Some(&schema))?;
@@ -219,9 +230,10 @@ impl Input {
                 input.note_on_unchecked_parts().into_iter().for_each(notice);
             }
             refuse_references(&schema, &options.drop_types)?;
-            Records { types, origin: None, omissions: None, schema, options }
+            Records { types, origin: None, omissions: None, caveats: Caveats::default(), schema, options }
         };
         records.options.drop_types.extend(widened);
+        declarations.describe(&mut records);
         let is_empty = |source: &Source| source.size().is_ok_and(|size| size == 0);
         if stored.is_none() && records.types.iter().flat_map(|input| &input.sources).all(is_empty) {
             records.types.iter_mut().for_each(|input| input.has_only_schema = true);
@@ -270,14 +282,18 @@ impl Input {
                 format!("the dataset has the key to remove {key:?} only without its spaces: remove them");
             return Err(hollowcast::Error::new(hollowcast::ErrorKind::Invalid, problem));
         }
+        let mut included = FieldNames::default();
+        types.iter().for_each(|input| included.extend(input.omissions.inclusions()));
+        let included = options.schema.is_none().then_some(included);
+        let mut caveats = Caveats { included, can_fill: true, ..Caveats::default() };
         let omissions = remembered.map(|remembered| {
             let mut all = Vec::new();
             for input in types.iter_mut().filter(|input| !input.sources.is_empty()) {
                 for note in losses.zeroed_notes(input, &schema) {
                     notice(Message::new(note).on_one_line().into_data());
                 }
-                losses.settle(input, &schema);
-                input.settle_omissions(options.content);
+                losses.settle(input, &schema, &mut caveats);
+                input.settle_omissions();
                 all.push(input.omissions.clone());
             }
             unused_inclusions(&types, &remembered.omissions)
@@ -287,7 +303,7 @@ impl Input {
         });
         let mut options = options.clone();
         options.drop_types.extend(widened);
-        Ok(Records { types, origin: None, omissions, schema, options })
+        Ok(Records { types, origin: None, omissions, caveats, schema, options })
     }
 }
 

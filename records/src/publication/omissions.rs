@@ -6,16 +6,12 @@ use std::collections::BTreeSet;
 
 use hollowcast::advice::{Advice, Message};
 use hollowcast::internal::omitted::Omissions;
-use hollowcast::internal::prelude::*;
 use hollowcast::internal::producer::Remembered;
-use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::schema::Schema;
-use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, ErrorKind, Result};
 
-use super::members::Differences;
 use super::types::TypeInput;
-use super::{Content, InputOptions, OptionsError};
+use super::{InputOptions, OptionsError};
 use crate::ingest::Source;
 
 /// The omitted columns of one type.
@@ -26,27 +22,14 @@ pub(super) struct TypeOmissions {
     pub(super) prefix: String,
     /// All that are left out.
     pub(super) columns: BTreeSet<String>,
-    /// Those that the options name.
-    given: BTreeSet<String>,
     /// Those that the input has.
     pub(super) seen: BTreeSet<String>,
-    /// Whether the others are gone from the source. Changes do not show that.
-    pub(super) is_complete: bool,
     /// The columns that the user wants published.
     included: BTreeSet<String>,
     /// The words for null that replace the remembered ones.
     nulls: Option<BTreeSet<String>>,
     /// All spellings that the columns have had, as `COLUMN=SPELLING`.
     pub(super) spellings: BTreeSet<String>,
-}
-
-/// A file, or another dataset.
-pub(super) struct Part<'p> {
-    pub(super) name: &'p str,
-    /// The omitted columns that it has.
-    pub(super) seen: BTreeSet<&'p str>,
-    /// Its columns that the dataset does not have.
-    pub(super) gained: Vec<String>,
 }
 
 impl TypeOmissions {
@@ -60,63 +43,19 @@ impl TypeOmissions {
         if let Some(column) = given.intersection(&included).next() {
             return Err(OptionsError(format!("{column} is both omitted and included: choose one")).into());
         }
-        let mut columns = given.clone();
+        let mut columns = given;
         columns.extend(remembered.columns.get(type_name).into_iter().flat_map(|it| it - &included));
         let (type_name, prefix) = (type_name.to_owned(), prefix.to_owned());
-        Ok(Self { type_name, prefix, columns, given, included, ..Self::default() })
+        Ok(Self { type_name, prefix, columns, included, ..Self::default() })
     }
 
     pub(super) fn contains(&self, column: &str) -> bool {
         self.columns.contains(column)
     }
 
-    /// Refuses a part that loses an omitted column and gains another, which may be the same under a new name.
-    ///
-    /// If the parts `may_lack_columns`, only a name that differs in letter case counts.
-    /// `is_elsewhere` tells whether another type has a column that the options omit for all types.
-    pub(super) fn refuse_renamed(
-        &self,
-        parts: &[Part<'_>],
-        remembered: &Omissions,
-        may_lack_columns: bool,
-        is_elsewhere: impl Fn(&str) -> bool,
-    ) -> Result<()> {
-        let expected = remembered.expected();
-        for column in &self.columns {
-            let (with, without): (Vec<&Part<'_>>, Vec<&Part<'_>>) =
-                parts.iter().partition(|part| part.seen.contains(&column[..]));
-            // A new omission may be misspelled.
-            let is_doubtful = self.given.contains(column)
-                && !remembered.dropped.contains(&self.type_name, column)
-                && !is_elsewhere(column);
-            let is_expected = !with.is_empty() || is_doubtful || expected.contains(&self.type_name, column);
-            let is_other = |name: &String| {
-                self.included.contains(name) || with.iter().any(|part| part.gained.contains(name))
-            };
-            for part in without {
-                let is_suspect = |name: &&String| {
-                    !is_other(name)
-                        && (is_expected && !may_lack_columns || name.to_lowercase() == column.to_lowercase())
-                };
-                let gained: Vec<_> = part.gained.iter().filter(is_suspect).cloned().collect();
-                // Of several new columns, only the user knows which one is private.
-                let first = match &gained[..] {
-                    [] => continue,
-                    [only] => format!("{}{only}", self.prefix),
-                    _ => format!("{}COLUMN", self.prefix),
-                };
-                let facts = format!(
-                    "{}: the omitted column `{column}` is missing, and may have been renamed to {}: if so, ",
-                    part.name,
-                    gained.join(" or ")
-                );
-                let message =
-                    Message::new(facts) + Advice::Omit(first.clone()) + "; to publish the new column, ";
-                return Err(OptionsError::advising((message + Advice::Include(first)).on_one_line())
-                    .caused_by_input());
-            }
-        }
-        Ok(())
+    /// Returns the columns that the user wants published, each after its type.
+    pub(super) fn inclusions(&self) -> impl Iterator<Item = String> {
+        self.included.iter().map(|column| format!("{}={column}", self.type_name))
     }
 
     /// Says what is left out, and which omissions end.
@@ -139,34 +78,15 @@ impl TypeOmissions {
 
     fn apply_to(&self, next: &mut Omissions) {
         let name = &self.type_name;
-        let remove = |list: &mut FieldsByType, column: &str| {
-            if let Some(columns) = list.0.get_mut(name) {
-                columns.remove(column);
-            }
-        };
-        for column in &self.columns {
-            if self.seen.contains(column) {
-                remove(&mut next.dropped, column);
-                remove(&mut next.unseen, column);
-            } else if !next.columns.contains(name, column) {
-                next.unseen.insert(name, column);
-            } else if self.is_complete && !next.unseen.contains(name, column) {
-                next.dropped.insert(name, column);
-            }
-            next.columns.insert(name, column);
-        }
-        for column in &self.included {
-            for list in [&mut next.columns, &mut next.dropped, &mut next.unseen] {
-                remove(list, column);
-            }
+        self.columns.iter().for_each(|column| next.columns.insert(name, column));
+        if let Some(columns) = next.columns.0.get_mut(name) {
+            columns.retain(|column| !self.included.contains(column));
         }
         next.nulls.0.extend(self.nulls.clone().map(|nulls| (name.clone(), nulls)));
         if !self.spellings.is_empty() {
             next.spellings.0.insert(name.clone(), self.spellings.clone());
         }
-        for list in [&mut next.dropped, &mut next.unseen, &mut next.nulls] {
-            list.0.retain(|_, columns| !columns.is_empty());
-        }
+        next.nulls.0.retain(|_, words| !words.is_empty());
     }
 }
 
@@ -248,40 +168,11 @@ impl TypeInput {
         }
     }
 
-    /// Runs [`TypeOmissions::refuse_renamed`] for the inspected files of one of `types`.
-    pub(super) fn refuse_renamed_omission(
-        &self,
-        types: &[Self],
-        (options, stored): (&InputOptions, Option<&Schema>),
-        remembered: &Omissions,
-    ) -> Result<()> {
-        // Nothing becomes a field if the user has declared the schema, or if changes do not ask for it.
-        let may_gain =
-            options.schema.is_none() && (options.content == Content::Complete || options.new_column);
-        // A merge lacks most columns, so only one that names an omission is expected to have it.
-        let may_lack_columns = options.content == Content::Merges && self.omissions.given.is_empty();
-        // Files without the key are read with the wrong options, which another error explains.
-        let may_gain = may_gain && self.key_or_known(stored).iter().all(|column| self.has_column(column));
-        let Some((files, stored)) = self.files.get().zip(stored).filter(|_| may_gain) else { return Ok(()) };
-        let part = |(source, file): (_, &ObjectShape)| Part {
-            name: Source::name(source),
-            seen: seen_in(source).collect(),
-            gained: Differences::of(file, stored, &self.name).unknown,
-        };
-        let parts: Vec<_> = self.sources.iter().zip(files).map(part).collect();
-        let sources = || types.iter().flat_map(|input| &input.sources);
-        self.omissions.refuse_renamed(&parts, remembered, may_lack_columns, |column| {
-            sources().flat_map(seen_in).any(|it| it == column)
-        })
-    }
-
     /// Notes which omitted columns and which spellings the inspected files have.
-    pub(super) fn settle_omissions(&mut self, content: Content) {
+    pub(super) fn settle_omissions(&mut self) {
         self.omissions.spellings.extend(self.spellings.get().into_iter().flatten().cloned());
         let seen = self.sources.iter().flat_map(seen_in).filter(|column| self.omissions.contains(column));
         self.omissions.seen = seen.map(str::to_owned).collect();
-        let has_columns = self.records.get().is_some_and(|records| !records.members().is_empty());
-        self.omissions.is_complete = content == Content::Complete && has_columns;
     }
 
     pub(super) fn include_advice(&self, column: &str) -> Advice {

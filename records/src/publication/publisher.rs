@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hollowcast::advice::{Message, Term, Wording, command_line, escaped};
 use hollowcast::internal::fleet::Demand;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::producer::{Remembered, SourceKind};
 use hollowcast::producer::distributed::Driver;
 use hollowcast::producer::{ProducerBuilder, Standby, TakeoverPolicy};
 use hollowcast::progress::Progress;
@@ -47,6 +47,7 @@ pub struct Publisher {
     skips_rules: Option<String>,
     references: Vec<Reference>,
     declarations: Option<Declarations>,
+    source: SourceKind,
     takeover: TakeoverPolicy,
     progress: Arc<dyn Progress>,
     notice: Arc<dyn Fn(&str) + Send + Sync>,
@@ -70,6 +71,7 @@ impl Publisher {
             skips_rules: None,
             references: Vec::new(),
             declarations: None,
+            source: SourceKind::Files,
             takeover: TakeoverPolicy::default(),
             progress: Arc::new(()),
             notice: Arc::new(|_| ()),
@@ -81,7 +83,7 @@ impl Publisher {
         }
     }
 
-    /// Sets the checks of each version. Default: only that of removed keys.
+    /// Sets the checks of each version. Default: only those that every producer has.
     #[must_use]
     pub fn checks(self, checks: Checks) -> Self {
         Self { checks, ..self }
@@ -184,24 +186,13 @@ impl Publisher {
         let mut standby = self.stand_by(producer)?;
         let newest = self.newest(&mut standby).await?;
         let records = records(newest.as_deref())?;
-        Ok(self.complete_draft(standby, newest.as_deref(), records).await?)
+        Ok(self.complete_draft(standby, newest.as_deref(), records)?)
     }
 
-    async fn complete_draft(
-        &self,
-        mut standby: Standby,
-        newest: Option<&State>,
-        records: Records,
-    ) -> Result<Draft> {
+    fn complete_draft(&self, standby: Standby, newest: Option<&State>, records: Records) -> Result<Draft> {
         // An edit has no schema of its own.
         if let Some(newest) = newest.filter(|_| records.schema().types().is_empty()) {
             self.fit_checks(newest.schema())?;
-        }
-        if let Some(declarations) = &self.declarations {
-            match declarations.guard_fields(&records, &self.options, newest, &standby) {
-                Ok(lacking) => standby.set_undeclared_fields(lacking),
-                Err(error) => return Err(Demand::name_in(error, standby.dataset()).await),
-            }
         }
         Ok(Draft { standby, records, progress: Arc::clone(&self.progress) })
     }
@@ -240,10 +231,10 @@ impl Publisher {
             Some(Notice(warn)) => producer.warnings(move |text| warn(text)),
             None => producer,
         };
-        // Changes name each key that they remove.
-        let allow_shrink = self.checks.allow_shrink || self.options.content != Content::Complete;
-        Checks { allow_shrink, ..self.checks.clone() }
-            .add_with_rules(&self.rules, producer)
+        self.checks
+            .add_to(self.rules.add_to(producer))
+            .source_kind(self.source)
+            .consent(self.options.allowed_missing(), self.options.new_type)
             .compares_all_records(self.options.content == Content::Complete)
             .publish_schema_changes()
             .takeover(self.takeover)
@@ -274,11 +265,7 @@ impl Publisher {
         if let Some(warning) = self.checks.idle_warning(schema) {
             (self.notice)(&warning.worded(self.wording).to_string());
         }
-        self.rules.refuse_misfits(schema)?;
-        for warning in self.rules.require.iter().filter_map(|rule| rule.warning(Some(schema))) {
-            self.warn(&warning);
-        }
-        Ok(())
+        self.rules.refuse_misfits(schema)
     }
 
     /// Says which columns the records leave out, and warns if only the copy of their list names them.
@@ -288,7 +275,7 @@ impl Publisher {
         if *is_recovered {
             let columns = omissions.columns.iter().map(|(name, column)| format!("{name}.{column}"));
             self.warn(&format!(
-                "the manifest of the newest version is lost or does not say that the dataset omits {}; that still applies, because a copy of the list says so, but check whether the version has the values",
+                "the manifest of the newest version is lost or does not say that the dataset omits {}; that still applies, because a copy of the list says so",
                 escaped(&columns.collect::<Vec<_>>().join(", "))
             ));
         }
@@ -333,7 +320,13 @@ impl Publisher {
     /// Takes types and fields from `declarations`. The files of keys to remove are then JSON lines. Default: none.
     #[must_use]
     pub fn declarations(self, declarations: Option<Declarations>) -> Self {
-        Self { declarations, ..self }
+        let publisher = if declarations.is_some() { self.for_structs() } else { self };
+        Self { declarations, ..publisher }
+    }
+
+    /// Says that the records are the structs or classes of a program.
+    pub(crate) fn for_structs(self) -> Self {
+        Self { source: SourceKind::Program, ..self }
     }
 
     /// Passes the notices about files to `note` instead, before they are worded, so that it can tell their data from secrets.
@@ -357,7 +350,7 @@ impl Publisher {
         let mut standby = self.stand_by(producer)?;
         let newest = self.newest(&mut standby).await?;
         let records = self.after(&mut standby, newest.as_deref(), records).await?;
-        self.complete_draft(standby, newest.as_deref(), records).await
+        self.complete_draft(standby, newest.as_deref(), records)
     }
 
     /// Runs [`Publisher::drive`] for frames that have only types, and returns their `records` too.

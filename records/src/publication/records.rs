@@ -7,11 +7,13 @@ use hollowcast::Result;
 use hollowcast::internal::fleet::Demand;
 use hollowcast::internal::omitted::Omissions;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::producer::{Caveats, Remembered};
 use hollowcast::internal::state::RowComparison;
 use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::internal::wire::{StructReader, key_text};
-use hollowcast::producer::{ChangeWriter, CycleOptions, CycleOutcome, DryRun, Producer, Standby, Writer};
+use hollowcast::producer::{
+    ChangeWriter, CycleOptions, CycleOutcome, DryRun, Producer, ProducerError, Standby, Writer,
+};
 use hollowcast::progress::Progress;
 use hollowcast::schema::Schema;
 use hollowcast::state::{State, Table};
@@ -31,6 +33,7 @@ pub struct Records {
     pub(super) origin: Option<Copied>,
     /// `None` if the records come from no columns, so that the dataset keeps its omissions.
     pub(super) omissions: Option<VersionOmissions>,
+    pub(super) caveats: Caveats,
     pub(super) schema: Schema,
     pub(super) options: InputOptions,
 }
@@ -66,13 +69,16 @@ impl Records {
         };
         producer.set_omissions(self.next_omissions(now.as_ref())?);
         producer.set_lacking_fields(self.lacking());
-        producer.set_uncertain_types(self.uncertain_types());
+        producer.set_caveats(self.caveats.clone());
         producer.set_schema(self.schema.clone());
         let outcome = Box::pin(self.run_cycle(producer, options, progress)).await;
         producer.set_omissions(None);
         let dataset = producer.dataset().clone();
         match outcome {
-            Err(error) => Err(Demand::name_in(error, &dataset).await),
+            // The producer has named the readers in its own refusals.
+            Err(error) if error.downcast_ref::<ProducerError>().is_none() => {
+                Err(Demand::name_in(error, &dataset).await)
+            }
             done => done,
         }
     }
@@ -127,13 +133,9 @@ impl Records {
     pub(super) fn describe_to(&self, standby: &mut Standby) -> Result<()> {
         standby.set_schema(self.schema.clone());
         standby.set_lacking_fields(self.lacking());
-        standby.set_uncertain_types(self.uncertain_types());
+        standby.set_caveats(self.caveats.clone());
         standby.set_omissions(self.next_omissions(None)?);
         Ok(())
-    }
-
-    fn uncertain_types(&self) -> Vec<String> {
-        self.origin.as_ref().map(|origin| origin.uncertain_types.clone()).unwrap_or_default()
     }
 
     fn lacking(&self) -> FieldsByType {
@@ -250,7 +252,7 @@ impl Records {
         };
         let options = EncodeOptions {
             merge_into,
-            needs_all_fields: !self.options.allow_missing,
+            needs_all_fields: !self.options.allowed_missing().any_lacking,
             ..self.options.encode_options()
         };
         let schema = parent.schema();

@@ -119,25 +119,11 @@ impl SchemaSearch<'_> {
             }
             observe_partitions(&input.sources, &mut files);
             input.rows.get_or_init(|| files.iter().map(|file| file.side.count).sum());
-            if !input.omissions.columns.is_empty() {
-                input.files.get_or_init(|| files.clone());
-            }
-            // The advice for a narrow file would publish an omitted column under its new name.
-            let narrow = self.losses.narrow_columns(input, &files);
-            let records = input.records.get_or_init(|| joined(files));
-            Ok((input, records.clone(), narrow))
-        });
-        let (inspected, mut shapes) = (shapes.collect::<Result<Vec<_>>>()?, Vec::new());
-        for (input, records, narrow) in inspected {
-            input.refuse_renamed_omission(
-                self.types,
-                (self.options, self.stored),
-                &self.losses.remembered.omissions,
-            )?;
-            let narrow = narrow?;
+            let narrow = self.losses.narrow_columns(input, &files)?;
             input.narrow.get_or_init(|| narrow);
-            shapes.push((input, records));
-        }
+            Ok((input, input.records.get_or_init(|| joined(files)).clone()))
+        });
+        let shapes = shapes.collect::<Result<Vec<_>>>()?;
         let is_unused =
             |given: &&ColumnType| !shapes.iter().any(|(input, records)| given.is_in(&input.name, records));
         let unused = self.options.columns.iter().find(is_unused);
@@ -230,7 +216,7 @@ impl SchemaSearch<'_> {
         let observed = Observed { type_name: &input.name, key: &input.key, records, files: &files };
         conform_with_advice(&observed, schema)
             .map_err(|error| self.suggest_fill(input, error, Some(schema)))?;
-        self.refuse_missing(input, records, schema, &[])
+        self.losses.refuse_missing(input, records, schema, &[])
     }
 
     /// Adds the option for a renamed column to an error that the rename may have caused.
@@ -268,7 +254,7 @@ impl SchemaSearch<'_> {
         self.refuse_forgotten_key(input, &inference.schema)?;
         self.refuse_new(input, &inference.new_columns)
             .map_err(|error| self.suggest_fill(input, error, schema))?;
-        self.refuse_missing(input, records, &inference.schema, &inference.new_columns)?;
+        self.losses.refuse_missing(input, records, &inference.schema, &inference.new_columns)?;
         inference.waiting_columns.retain(|column| !undecided.contains_key(column));
         undecided
             .keys()
@@ -328,18 +314,6 @@ impl SchemaSearch<'_> {
             return Ok(());
         }
         Err(Mismatch::NewColumns { type_name: input.name.clone(), columns: new.join(", ") }.into())
-    }
-
-    /// Refuses complete files that lose a field. Changes are checked record by record, when they are encoded.
-    fn refuse_missing(
-        &self,
-        input: &TypeInput,
-        records: &ObjectShape,
-        schema: &Schema,
-        new: &[String],
-    ) -> Result<()> {
-        self.losses.refuse_missing(input, records, schema, new)?.into_iter().for_each(|note| self.tell(note));
-        Ok(())
     }
 }
 

@@ -9,7 +9,7 @@ use hollowcast::internal::prelude::*;
 use hollowcast::internal::producer::Scope;
 use hollowcast::internal::rules::Rule;
 use hollowcast::producer::{
-    Candidate, CountChange, DanglingReferences, Finding, MinimumCount, ProducerBuilder, Validator,
+    Candidate, CountChange, DanglingReferences, Finding, Limit, MinimumCount, ProducerBuilder, Validator,
 };
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
 
@@ -72,12 +72,13 @@ pub fn replaces(new: &Rule, old: &Rule) -> bool {
 /// # Errors
 /// `Invalid` if this release does not understand the rule.
 pub fn validator_of(rule: &Rule) -> Result<Arc<dyn Validator>> {
-    Ok(Arc::new(compile(rule, |_| ())?))
+    Ok(Arc::new(compile(rule)?))
 }
 
-/// Adds the validators of `rules` to `producer`, for a trial. They log no warnings about their spelling.
+/// Adds the validators of `rules` to `producer`, for a trial in place of the stored ones.
 pub fn add_all(rules: &[Rule], producer: ProducerBuilder) -> Result<ProducerBuilder> {
-    rules.iter().try_fold(producer, |producer, rule| Ok(producer.validator(compile(rule, Require::silence)?)))
+    let producer = producer.skip_stored_rules("a trial");
+    rules.iter().try_fold(producer, |producer, rule| Ok(producer.validator(compile(rule)?)))
 }
 
 /// Returns the validator of a stored rule for a task, which knows its name and the text of its check. Returns `None` for any other name.
@@ -86,7 +87,7 @@ pub(super) fn of_task(name: &str, text: &str) -> Option<Result<Arc<dyn Validator
     Some(validator_of(&Rule { kind, text: text.to_owned() }))
 }
 
-fn compile(rule: &Rule, prepare: fn(&Require)) -> Result<Stored> {
+fn compile(rule: &Rule) -> Result<Stored> {
     let check: Box<dyn Validator> = match rule.kind.as_str() {
         "min-count" => {
             let OfType { type_name, value } = parsed(rule)?;
@@ -96,7 +97,7 @@ fn compile(rule: &Rule, prepare: fn(&Require)) -> Result<Stored> {
         "max-change" => Box::new(count_change(rule, CountChange::either_way)?),
         "max-removed" => Box::new(parsed::<MaxRemoved>(rule)?),
         "no-dangling" if rule.text.is_empty() => Box::new(KeptReferences::default()),
-        "require" => Box::new(parsed::<Require>(rule).inspect(prepare)?),
+        "require" => Box::new(parsed::<Require>(rule)?),
         "max-field-change" => Box::new(parsed::<MaxFieldChange>(rule)?),
         "unique" => Box::new(parsed::<Unique>(rule)?),
         "no-overlap" => Box::new(parsed::<NoOverlap>(rule)?),
@@ -128,7 +129,7 @@ fn parsed<T: FromStr>(rule: &Rule) -> Result<T> {
     rule.text.parse().map_err(|_| unknown(rule))
 }
 
-fn count_change(rule: &Rule, with: fn(hollowcast::producer::Limit) -> CountChange) -> Result<CountChange> {
+fn count_change(rule: &Rule, with: fn(Limit) -> CountChange) -> Result<CountChange> {
     let OfType { type_name, value: CountLimit(limit) } = parsed(rule)?;
     Ok(CountChange { type_name, ..with(limit) })
 }
@@ -155,6 +156,10 @@ impl Validator for Stored {
 
     fn limits_change(&self) -> bool {
         self.check.limits_change()
+    }
+
+    fn removal_limit(&self) -> Option<(Option<&str>, Limit)> {
+        self.check.removal_limit()
     }
 
     fn can_compare_with(&self, pinned: &State, type_name: &str) -> bool {

@@ -16,7 +16,7 @@ use crate::ingest::Source;
 
 async fn producer() -> Producer {
     let dataset = Store::memory().dataset("items").unwrap();
-    Producer::builder(&dataset, Schema::default()).memory(Memory::Heap).start().await.unwrap()
+    Producer::builder(&dataset, Schema::default()).memory(Memory::Heap).allow_shrink().start().await.unwrap()
 }
 
 fn options(key: &str) -> InputOptions {

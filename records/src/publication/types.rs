@@ -35,8 +35,6 @@ pub(super) struct TypeInput {
     pub(super) rows: OnceLock<u64>,
     /// The columns of all files, once they were inspected.
     pub(super) records: OnceLock<ObjectShape>,
-    /// Those of each file, if the type has omitted columns.
-    pub(super) files: OnceLock<Vec<ObjectShape>>,
     /// The columns that only some of the tables have.
     pub(super) narrow: OnceLock<BTreeSet<String>>,
     /// What the files do not fill, once the schema is known.

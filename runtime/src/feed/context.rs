@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::internal::unfilled::Guard;
+use hollowcast::internal::unfilled::AllowMissing;
 use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, State};
 use hollowcast_records::publication::{ColumnType, Reference, TypedKey};
@@ -36,6 +36,10 @@ pub struct SourceContext {
     pub key: Vec<TypedKey>,
     /// Whether the source may lack fields and types of the dataset.
     pub allow_missing: bool,
+    /// The fields that may lose their values in any way, and the types that the source may lack.
+    pub allow_missing_fields: Vec<String>,
+    /// The new columns that may be published although the dataset omits others.
+    pub include: Vec<String>,
     /// Whether fields may get another type.
     pub widen: bool,
     /// Whether types may be added to an existing dataset.
@@ -67,6 +71,8 @@ impl SourceContext {
             references: Vec::new(),
             key: Vec::new(),
             allow_missing: false,
+            allow_missing_fields: Vec::new(),
+            include: Vec::new(),
             widen: false,
             new_type: false,
             replace_version: 0,
@@ -77,10 +83,10 @@ impl SourceContext {
         }
     }
 
-    /// Returns the losses of fields that are refused.
+    /// Returns the losses of fields that are accepted.
     #[must_use]
-    pub fn guard(&self) -> Guard {
-        if self.allow_missing { Guard::Nothing } else { Guard::Everything }
+    pub fn allowed_missing(&self) -> AllowMissing {
+        AllowMissing::new(self.allow_missing, &self.allow_missing_fields)
     }
 
     /// Tells whether the user wants this version replaced, so that neither its position nor its schema counts.

@@ -30,6 +30,7 @@ use hollowcast::announce::Bus;
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::log::LogError;
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::producer::SourceKind;
 use hollowcast::producer::{Memory, Producer, ProducerBuilder, Standby};
 use hollowcast::store::{StoreError, uploads_aborted};
 use hollowcast::{Dataset, ErrorKind, Schema, State};
@@ -153,6 +154,8 @@ impl Feed {
             .writer(format!("{}{}", hollowcast::internal::log::liveness::FEED, user_and_host()))
             .snapshot_every(self.snapshot_every)
             .background_snapshots(true)
+            // Without safeguards, the source has acknowledged its writes.
+            .source_kind(SourceKind::Acknowledged)
             // The source decides whether an unreadable version may be replaced.
             .break_if_unreadable(true)
             .listener(Arc::clone(&self.health.producer) as _);

@@ -3,7 +3,10 @@
 use futures::future::BoxFuture;
 use hollowcast::advice::Wording;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::unfilled::{FieldsByType, Loss, NextVersion, filled_fields, refused_losses};
+use hollowcast::internal::producer::{Caveats, SourceKind};
+use hollowcast::internal::unfilled::{
+    FieldNames, FieldsByType, Loss, NextVersion, filled_fields, refused_losses,
+};
 use hollowcast::producer::ProducerBuilder;
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
 use hollowcast_records::publication::{Checks, Rules, fed_by, obey_stored_rules};
@@ -31,7 +34,18 @@ impl Safeguards {
         let producer = self.context.parts.into_iter().fold(producer, ProducerBuilder::parts);
         let producer =
             self.context.packed_snapshots.into_iter().fold(producer, ProducerBuilder::packed_snapshots);
-        self.checks.add_to_feed_with_rules(&self.rules, obey_stored_rules(producer)).wording(self.wording)
+        self.checks
+            .add_to(self.rules.add_to(obey_stored_rules(producer)))
+            .source_kind(SourceKind::Feed)
+            .consent(self.context.allowed_missing(), self.context.new_type)
+            .wording(self.wording)
+    }
+
+    /// Tells the gate that nobody has declared the columns of the source.
+    pub(super) fn caveats(&self) -> Caveats {
+        let mut included = FieldNames::default();
+        included.extend(&self.context.include);
+        Caveats { included: Some(included), can_fill: true, ..Caveats::default() }
     }
 
     /// Adds the configured references to the schema of the source.
@@ -72,17 +86,21 @@ impl Safeguards {
         if let Some(warning) = self.checks.idle_warning(schema) {
             tracing::warn!("{}", warning.worded(self.wording));
         }
-        let Losses { types, fields, changes, lacks_label } = Losses::between(parent.schema(), schema);
+        let Losses { mut types, fields, changes, lacks_label } = Losses::between(parent.schema(), schema);
         if parent.version().is_none() || self.context.replaces(parent) {
             return Ok(lacks_label || fields.has_fields());
         }
         let next = NextVersion { schema, lacking: &fields, is_complete: true };
-        let mut lost = Loss::fields(&refused_losses(parent, unfilled, next, self.context.guard()));
-        let types = if self.context.allow_missing { Vec::new() } else { types };
+        let allowed = self.context.allowed_missing();
+        let mut lost = Loss::fields(&refused_losses(parent, unfilled, next, &allowed));
+        types.retain(|name| !allowed.allows_type(name));
         let missing: Vec<_> = types.iter().map(String::as_str).chain(lost.names()).collect();
-        let (missing, mut reasons) = (missing.join(", "), Vec::new());
+        let mut reasons = Vec::new();
         if !missing.is_empty() {
-            reasons.push(format!("the source lacks {missing}: restore that, or set source.allow_missing"));
+            reasons.push(format!(
+                "the source lacks {}: restore that, or set source.allow_missing = {missing:?}",
+                missing.join(", ")
+            ));
         }
         if !changes.is_empty() && !self.context.widen {
             reasons.push(format!("{}: undo that, or set source.widen", changes.join(", ")));

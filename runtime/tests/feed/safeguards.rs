@@ -46,7 +46,9 @@ async fn a_copy_drops_and_retypes_only_what_is_allowed() {
     let (number, text) = (DeclaredType::UInt64, DeclaredType::Text);
     let cases: [(_, _, fn(&mut Safeguards)); 3] = [
         (None, "the source lacks Note: restore", |guards| guards.context.allow_missing = true),
-        (Some(("other", number.clone())), "lacks Note.size", |guards| guards.context.allow_missing = true),
+        (Some(("other", number.clone())), "lacks Note.size", |guards| {
+            guards.context.allow_missing_fields = vec!["size".to_owned()];
+        }),
         (Some(("size", text)), "Note.size changes from UInt64 to Text", |guards| guards.context.widen = true),
     ];
     for (note, reason, allow) in cases {

@@ -75,7 +75,8 @@ impl ProducerConfiguration {
         context.fill = self.source.fills()?;
         context.references = self.source.references.clone();
         context.key = self.source.key.clone();
-        context.allow_missing = self.source.allow_missing;
+        context.allow_missing_fields = self.source.allow_missing.clone();
+        context.include = self.source.include.clone();
         context.widen = self.source.widen;
         context.new_type = self.source.new_type;
         context.deltas = self.deltas;

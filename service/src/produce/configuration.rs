@@ -168,7 +168,7 @@ pub struct SourceConfiguration {
     /// Columns of the files that are left out. The dataset remembers them.
     #[serde(default)]
     pub omit: Vec<String>,
-    /// Omitted columns that are published again.
+    /// Omitted columns that are published again, and new columns beside omitted ones.
     #[serde(default)]
     pub include: Vec<String>,
     /// Fields that are filled from columns of other names, as `FIELD=COLUMN`.
@@ -189,8 +189,9 @@ pub struct SourceConfiguration {
     /// Whether a cell of a workbook that has a date, but is formatted as a time, is read as a timestamp.
     #[serde(default)]
     pub keep_hidden_dates: bool,
-    /// Whether columns may be missing.
-    pub allow_missing: bool,
+    /// The fields that may lose their values. `true` stands for any missing column.
+    #[serde(deserialize_with = "switch_or_names")]
+    pub allow_missing: Vec<String>,
     /// Whether files are published when they change.
     pub on_change: bool,
     /// The time between two publications.
@@ -204,6 +205,22 @@ pub struct SourceConfiguration {
     /// The time for which the changes of a streaming source may be held up before the service is not ready.
     #[serde(default, with = "humantime_serde")]
     pub max_lag: Option<Duration>,
+}
+
+/// Reads a bool, a name or a list of names as the values of an option.
+fn switch_or_names<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "expected true, false or a list of fields")]
+    enum Value {
+        Switch(bool),
+        Name(String),
+        Names(Vec<String>),
+    }
+    Ok(match Value::deserialize(deserializer)? {
+        Value::Switch(is_on) => Vec::from_iter(is_on.then(|| is_on.to_string())),
+        Value::Name(name) => vec![name],
+        Value::Names(names) => names,
+    })
 }
 
 impl SourceConfiguration {
@@ -281,9 +298,6 @@ impl ProducerConfiguration {
             }
             _ if !streams.is_empty() && !source.omit.is_empty() => {
                 ("source.omit", "only files and commands can omit columns; remove it")
-            }
-            _ if !streams.is_empty() && !source.include.is_empty() => {
-                ("source.include", "only files and commands omit columns; remove it")
             }
             _ if source.thousands && source.decimal_comma => {
                 ("source.thousands", "decimal_comma reads thousands separators too; set only one of them")

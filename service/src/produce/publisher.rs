@@ -26,7 +26,7 @@ pub(super) fn configured(configuration: &ProducerConfiguration) -> Publisher {
         columns: source.columns.clone(),
         nulls: source.nulls.clone(),
         widen: source.widen,
-        allow_missing: source.allow_missing,
+        allow_missing_fields: source.allow_missing.clone(),
         ..InputOptions::default()
     };
     Publisher::new(options)

@@ -11,11 +11,7 @@ pub(super) fn settings(advice: &Advice) -> String {
         Advice::AcceptBreak => by_hand("--accept-break"),
         Advice::AddKey(name) => by_hand(&format!("--drop-type {name} and --key")),
         Advice::AllowEmpty => by_hand("--allow-empty"),
-        Advice::AllowMissing => "set source.allow_missing".into(),
-        Advice::AllowMissingOrDropType(name) => {
-            let drop = by_hand(&format!("--drop-type {name}"));
-            format!("set source.allow_missing to store null, or {drop} to remove their fields")
-        }
+        Advice::AllowMissing(fields) => format!("set source.allow_missing = {fields:?}"),
         Advice::AllowShrink => "set checks.allow_shrink".into(),
         Advice::AllRows => "set source.all_rows".into(),
         Advice::AllowZeroFormulas => "set source.allow_zero_formulas".into(),
@@ -40,7 +36,7 @@ pub(super) fn settings(advice: &Advice) -> String {
         Advice::MaskHostBits => "set source.mask_host_bits".into(),
         Advice::Names => "name the columns in source.names".into(),
         Advice::NamePlan | Advice::PublishWithPlan => "set rollout.plan".into(),
-        Advice::NewType => "set source.new_type".into(),
+        Advice::KeepType(_) | Advice::NewType => "set source.new_type".into(),
         Advice::NoKey => "set source.no_key".into(),
         Advice::NoQuotes => "set source.no_quotes".into(),
         Advice::Null => "add it to source.nulls".into(),
@@ -73,7 +69,7 @@ pub(super) fn settings(advice: &Advice) -> String {
             command_line(advice)
         }
         // The service publishes no changes.
-        Advice::ExportAndWiden(_) | Advice::MergeOrAllowMissing | Advice::NewColumn => command_line(advice),
+        Advice::ExportAndWiden(_) | Advice::Merge | Advice::NewColumn => command_line(advice),
         _ => command_line(advice),
     }
 }

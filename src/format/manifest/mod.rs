@@ -170,8 +170,8 @@ impl Manifest {
     /// The tag that lists the fields which the version does not fill. The state lacks it.
     pub const UNWRITTEN_TAG: &'static str = "hollowcast.unwritten";
 
-    /// The tag that marks a version whose producer has declared its fields, as those in Go and Java do.
-    pub(crate) const DECLARED_TAG: &'static str = "hollowcast.declared";
+    /// The tag that release 0.2.4 gives a version whose producer has declared its fields.
+    const DECLARED_TAG: &'static str = "hollowcast.declared";
 
     /// The tag that marks a version whose dataset has packed snapshots. Every writer passes it on.
     const PACKED_TAG: &'static str = "hollowcast.packed";
@@ -191,7 +191,9 @@ impl Manifest {
     #[must_use]
     pub fn listed_tags(&self) -> Tags {
         let mut tags = self.tags.clone();
-        let lists = || super::OMITTED.iter().chain(&super::SPELLINGS).chain([&super::UNFILLED]);
+        let lists = || {
+            super::list_tag::FORMER.iter().chain(&super::SPELLINGS).chain([&super::OMITTED, &super::UNFILLED])
+        };
         tags.retain(|tag, _| !lists().any(|list| list.owns(tag)));
         tags.remove(Self::DECLARED_TAG);
         tags.remove(Self::PACKED_TAG);

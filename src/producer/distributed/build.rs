@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::super::compare::TypeChange;
+use super::super::gate::{Gate, Omitted};
 use super::super::prepare::{Preparation, Prepared, ensure_room_for_parts};
 use super::super::validate::judge_sums;
 use super::super::{CycleKind, CycleOptions, Producer, ProducerError, Scope, Validator, Verdict};
@@ -24,6 +25,7 @@ use crate::unfilled::Stated;
 pub(super) struct Build {
     pub(super) plan: Plan,
     pub(super) options: CycleOptions,
+    pub(super) gate: Arc<Gate>,
     /// Its states are outlines.
     preparation: Preparation,
     estimates: Vec<Estimate>,
@@ -51,6 +53,7 @@ impl Build {
         options: CycleOptions,
         estimates: &[Estimate],
         stored_bytes: HashMap<TypeId, u64>,
+        omitted: Omitted,
     ) -> Result<Self> {
         let Producer { settings, loader, newest, .. } = producer;
         let mut baseline = newest.baseline(CycleKind::Full, &settings.schema, &options)?;
@@ -71,14 +74,16 @@ impl Build {
             });
         baseline.stated = stated.collect();
         let mut scanned = Vec::new();
-        let validators = settings.all_validators();
+        let validators = settings.chosen_validators();
         for validator in &validators {
             if let Scope::Ranges(rule) = validator.scope() {
                 scanned.extend(rule.scanned_types(&schema)?);
             }
         }
         let (due, _) = producer.snapshot_due(options.snapshot);
-        let preparation = Preparation::new(settings, loader, newest, baseline, &options, due);
+        let preparation = Preparation::new(settings, loader, newest, &baseline, &options, due);
+        let gate = Gate::new(CycleKind::Full, settings, newest, (baseline, &preparation.unfilled), omitted);
+        gate.refuse_omitted_in_schema([newest.state.schema(), &schema])?;
         ensure_room_for_parts(preparation.parts, schema.types().len())?;
         let plan = Plan {
             id: loader.dataset().environment().random.next_u64(),
@@ -99,7 +104,8 @@ impl Build {
             types: Vec::new(),
         };
         let estimates = estimates.to_vec();
-        let mut build = Self { plan, options, preparation, estimates, stored_bytes, scanned, compared: None };
+        let mut build =
+            Self { plan, options, gate, preparation, estimates, stored_bytes, scanned, compared: None };
         build.plan.types = build.types()?;
         Ok(build)
     }
@@ -155,9 +161,9 @@ impl Build {
         if !is_unchanged && !self.options.allow_empty {
             preparation.refuse_emptied(&changes.types)?;
         }
-        let removed: Vec<u64> = sums.iter().map(|sums| sums.removed_keys).collect();
+        let counted: Vec<_> = sums.iter().map(|sums| sums.counted.clone()).collect();
         let states = (&*preparation.published, (!is_unchanged).then_some(&*after));
-        let verdicts = judge_sums(validators, states, (&changes, &removed), &receipts.measures());
+        let verdicts = judge_sums(validators, states, (&changes, &counted), &receipts.measures());
         if !verdicts.iter().all(Verdict::passed) {
             return Ok(Decision::Refuse(verdicts));
         }
@@ -196,9 +202,9 @@ impl Build {
         let sums = self.preparation.parent.tables().iter().enumerate().map(|(index, table)| {
             let found = receipts.sums(table);
             ensure_hashable(table.name(), found.after.0)?;
-            let compared = self.compared.as_ref().map_or(found, |compared| compared[index]);
+            let compared = self.compared.as_ref().map_or(&found, |compared| &compared[index]);
             match compared.after == found.after {
-                true => Ok(compared),
+                true => Ok(compared.clone()),
                 false => Err(BuildError::InputChanged { type_name: table.name().to_owned() }),
             }
         });

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 
+use super::super::gate::Omitted;
 use super::super::prepare::Prepared;
 use super::super::validate::verdict_of_distributed_build;
 use super::super::{
@@ -95,7 +96,8 @@ impl Driver {
     async fn new_build(&mut self, options: CycleOptions, estimates: &[Estimate]) -> Result<Build> {
         ensure_storable("the message", &options.message)?;
         self.producer.restore().await?;
-        self.producer.refuse_omitted_in_schema(estimates).await?;
+        let Producer { settings, loader, newest, .. } = &*self.producer;
+        let omitted = Omitted::read(settings.omissions.as_ref(), loader, newest).await?;
         self.producer.ownership.first_heartbeat().await;
         self.delete_staged().await;
         let Producer { settings, log, newest, .. } = &mut *self.producer;
@@ -117,7 +119,7 @@ impl Driver {
             newest.state = Arc::new(empty.outlined(tags, sums));
         }
         let stored_bytes = self.stored_bytes().await.unwrap_or_default();
-        Build::new(&self.producer, options, estimates, stored_bytes)
+        Build::new(&self.producer, options, estimates, stored_bytes, omitted)
     }
 
     /// Returns the size of each type in the last snapshot, if its header can be read.
@@ -251,7 +253,8 @@ async fn conclude(
     // A driver that is fenced uploads nothing.
     producer.restore().await?;
     let random = &*producer.log.dataset().environment().random;
-    let decision = build.decide(receipts, &producer.settings.all_validators(), random)?;
+    let validators = producer.settings.all_validators(&build.gate);
+    let decision = build.decide(receipts, &validators, random)?;
     if let Decision::Publish(prepared, _) = &decision
         && let Some(publication) = already_published(producer, prepared)
     {
@@ -270,14 +273,15 @@ async fn conclude(
         Decision::Repeat => Ok(None),
         Decision::Unchanged => Ok(Some(CycleOutcome::Unchanged(producer.version()))),
         Decision::Refuse(mut verdicts) => {
-            let validators = producer.settings.all_validators();
             let way_out =
                 Box::pin(verdict_of_distributed_build(&validators, &verdicts, producer.log.tail())).await;
             verdicts.extend(way_out);
+            producer.settings.hide_passed_gate(&mut verdicts);
             producer.tracker.reach(CycleStep::Validated { verdicts: &verdicts });
-            Err(ProducerError::refused(verdicts).into())
+            Err(ProducerError::refused(verdicts))
         }
-        Decision::Publish(prepared, verdicts) => {
+        Decision::Publish(prepared, mut verdicts) => {
+            producer.settings.hide_passed_gate(&mut verdicts);
             let bytes = prepared.blobs.bytes(FinishedBlob::length);
             producer.tracker.reach(CycleStep::Prepared { changes: &prepared.counts, bytes });
             producer.tracker.reach(CycleStep::Validated { verdicts: &verdicts });

@@ -122,7 +122,7 @@ impl RangeBuild {
             }
         };
         let rules = if self.plan.is_reseeded { &[] } else { rules };
-        let (removed_keys, measures) = measure(rules, name, [before, &after], &changes)?;
+        let (counted, measures) = measure(rules, name, [before, &after], &changes)?;
         let table = after.held(name).filter(|_| self.plan.parts > 1);
         let sums = table.map(|table| RangeSums::of_table(table, self.plan.parts)).transpose();
         let totals = |table: &Table| (table.len(), table.fingerprint());
@@ -130,7 +130,7 @@ impl RangeBuild {
             before: before.held(name).map(totals).unwrap_or_default(),
             after: after.held(name).map(totals).unwrap_or_default(),
             counts: self.index().map(|index| changes.types[index].counts).unwrap_or_default(),
-            removed_keys,
+            counted,
             measures,
             sums: sums.map_err(|error| ProducerError::record(name, error))?,
             collides: blobs.is_none(),

@@ -1,6 +1,8 @@
 //! What a task tells its driver.
 
 use super::super::ProducerError;
+use super::super::gate::Census;
+use super::super::validate::Counted;
 use super::codec::{Field, decode, encode, structs};
 use crate::error::{Classify, ErrorKind, Result};
 use crate::format::sections::changes::ChangeCounts;
@@ -25,8 +27,7 @@ pub struct Receipt {
     /// The same in the new version.
     pub(super) after: (u64, Fingerprint),
     pub(super) counts: ChangeCounts,
-    /// Unlike `counts`, this also holds across a break.
-    pub(super) removed_keys: u64,
+    pub(super) counted: Counted,
     /// Of each rule of the plan.
     pub(super) measures: Vec<Vec<u8>>,
     /// The share of the range in the sums of all parts, if the manifest has them.
@@ -52,9 +53,11 @@ pub(super) struct BadInput {
 
 structs! {
     Receipt {
-        plan, task, bad_input, before, after, counts, removed_keys, measures, sums, collides, delta, reverse, snapshot, expansion, given,
+        plan, task, bad_input, before, after, counts, counted, measures, sums, collides, delta, reverse, snapshot, expansion, given,
     }
     BadInput { is_duplicate, text }
+    Counted { removed_keys, census }
+    Census { emptied, has_new_values, displaced }
 }
 
 impl Receipt {
@@ -74,9 +77,10 @@ impl Receipt {
 
     /// Tells whether a task can have made this receipt.
     fn is_possible(&self) -> bool {
-        let Self { before, after, counts, removed_keys, expansion, given, .. } = *self;
+        let Self { before, after, counts, expansion, given, .. } = *self;
         let ChangeCounts { added, removed, changed } = counts;
-        let numbers = [before.0, after.0, added, removed, changed, removed_keys, expansion, given];
+        let numbers =
+            [before.0, after.0, added, removed, changed, self.counted.removed_keys, expansion, given];
         let mut sections = self.delta.iter().chain(&self.reverse).chain(&self.snapshot);
         numbers.iter().all(|number| *number < MAX_NUMBER)
             && sections.all(|StagedSection { entry, .. }| {

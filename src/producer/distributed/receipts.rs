@@ -1,6 +1,8 @@
 //! Checks the receipts of a plan, and adds them up.
 
+use super::super::gate::Census;
 use super::super::prepare::Blobs;
+use super::super::validate::Counted;
 use super::error::BuildError;
 use super::plan::TypePlan;
 use super::{Plan, Receipt};
@@ -18,11 +20,11 @@ pub(super) struct Receipts<'r> {
 }
 
 /// What the new version does to a type.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(super) struct TypeSums {
     pub(super) after: (u64, Fingerprint),
     pub(super) counts: ChangeCounts,
-    pub(super) removed_keys: u64,
+    pub(super) counted: Counted,
 }
 
 impl<'r> Receipts<'r> {
@@ -94,6 +96,9 @@ impl<'r> Receipts<'r> {
             receipts.into_iter().flatten().map(|receipt| field(receipt)).sum::<u64>()
         };
         let kept = (parent.len(), parent.fingerprint());
+        let mut censuses = receipts.into_iter().flatten().map(|receipt| &receipt.counted.census);
+        let first = censuses.next().cloned().unwrap_or_default();
+        let census = censuses.fold(first, Census::join);
         TypeSums {
             after: receipts.map_or(kept, |receipts| total(receipts, |receipt| receipt.after)),
             counts: ChangeCounts {
@@ -101,7 +106,7 @@ impl<'r> Receipts<'r> {
                 removed: sum(|receipt| receipt.counts.removed),
                 changed: sum(|receipt| receipt.counts.changed),
             },
-            removed_keys: sum(|receipt| receipt.removed_keys),
+            counted: Counted { removed_keys: sum(|receipt| receipt.counted.removed_keys), census },
         }
     }
 

@@ -106,14 +106,14 @@ impl Preparation {
         settings: &Settings,
         loader: &VersionLoader,
         newest: &Newest,
-        baseline: Baseline,
+        baseline: &Baseline,
         options: &CycleOptions,
         snapshot: SnapshotDue,
     ) -> Self {
         let listed = newest.unfilled();
         let unfilled = baseline.unfilled(settings, &listed);
         let has_new_list = newest.reference.is_some() && !unfilled.iter().eq(listed.iter());
-        let Baseline { parent, break_reason, .. } = baseline;
+        let (parent, break_reason) = (Arc::clone(&baseline.parent), &baseline.break_reason);
         let mut counts_before = newest.counts();
         counts_before.retain(|(name, _)| parent.table(name).is_some() || !options.drop_types.contains(name));
         let random = &loader.dataset().environment().random;

@@ -5,6 +5,7 @@ use rayon::prelude::*;
 
 use super::super::CycleKind;
 use super::super::compare::{Changes, TypeChange};
+use super::Counted;
 use crate::schema::{Schema, StructIndex};
 use crate::state::packed::PackedRow;
 use crate::state::{Row, State, Table};
@@ -17,14 +18,14 @@ pub struct Candidate<'c> {
     before: &'c State,
     after: &'c State,
     changes: &'c Changes,
-    /// The number of removed keys of each table, if tasks have counted them.
-    pub(super) removed: Option<&'c [u64]>,
+    /// For each table, what the tasks of a distributed build have counted.
+    pub(in crate::producer) counted: Option<&'c [Counted]>,
 }
 
 impl<'c> Candidate<'c> {
     pub(super) fn new(kind: CycleKind, before: &'c State, after: &'c State, changes: &'c Changes) -> Self {
         assert_eq!(after.tables().len(), changes.types.len(), "all types were compared");
-        Self { kind, before, after, changes, removed: None }
+        Self { kind, before, after, changes, counted: None }
     }
 
     /// The kind of the cycle. In an incremental one, a validator should take time only for the [changes](Candidate::changes).
@@ -68,12 +69,18 @@ impl<'c> Candidate<'c> {
 
     /// Returns the number of records that the changes of a type remove; `None` if the type is stated anew or had no records.
     pub(super) fn removed_count(&self, type_name: &str) -> Option<u64> {
-        if let Some(removed) = self.removed {
-            return Some(removed[self.index_of(type_name)?]);
+        if let Some(counted) = self.counted {
+            return Some(counted[self.index_of(type_name)?].removed_keys);
         }
         let index =
             self.index_of(type_name).filter(|index| !self.changes.parent.tables()[*index].is_empty())?;
         Some(self.changes.types[index].counts.removed)
+    }
+
+    /// Returns how many of the previous `records` of a table are changed or removed.
+    pub(in crate::producer) fn replaced_count(&self, index: usize, records: u64) -> u64 {
+        let counts = self.changes.types[index].counts;
+        if self.changes.parent.tables()[index].is_empty() { records } else { counts.changed + counts.removed }
     }
 
     /// Returns the index of a type among the tables of the new state.

@@ -67,6 +67,16 @@ pub enum Limit {
 }
 
 impl Limit {
+    /// Returns how many of `records` the limit allows to change.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of(self, records: u64) -> u64 {
+        match self {
+            Self::Records(most) => most,
+            Self::Percent(percent) => (percent * records as f64 / 100.0) as u64,
+        }
+    }
+
     fn is_exceeded(self, before: u64, difference: u64) -> bool {
         match self {
             Self::Records(limit) => difference > limit,
@@ -150,6 +160,11 @@ impl Validator for CountChange {
 
     fn limits_change(&self) -> bool {
         true
+    }
+
+    fn removal_limit(&self) -> Option<(Option<&str>, Limit)> {
+        // A limit in both directions is about the size of a type, and says nothing about its keys.
+        Some((self.type_name.as_deref(), self.shrinkage.filter(|_| self.growth.is_none())?))
     }
 
     fn scope(&self) -> Scope<'_> {

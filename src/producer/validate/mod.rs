@@ -25,8 +25,8 @@ pub use counts::{CountChange, Limit, MinimumCount};
 pub use custom::{ChangedRecords, Check};
 pub use dangling::DanglingReferences;
 pub(super) use pinned::{PinnedComparison, verdict_of_distributed_build};
+pub(super) use ranges::{Counted, judge_sums, measure};
 pub use ranges::{RangeValidator, Scope};
-pub(super) use ranges::{judge_sums, measure};
 pub use removed_keys::RemovedKeys;
 pub use verdict::{Finding, MAX_EXAMPLES, Verdict};
 
@@ -60,6 +60,12 @@ pub trait Validator: Send + Sync {
     #[doc(hidden)]
     fn limits_change(&self) -> bool {
         false
+    }
+
+    /// Returns its limit on the keys that a version removes, and the type if it is for only one. That can raise the default limit.
+    #[doc(hidden)]
+    fn removal_limit(&self) -> Option<(Option<&str>, Limit)> {
+        None
     }
 
     /// Tells whether `pinned` has what this limit on change measures in a type.

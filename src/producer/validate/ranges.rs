@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::super::CycleKind;
 use super::super::compare::Changes;
+use super::super::gate::Census;
 use super::{Candidate, Finding, Validator, Verdict, verdict};
 use crate::error::Result;
 use crate::producer::validate::removed_keys::CandidateRemovals;
@@ -37,34 +38,44 @@ pub trait RangeValidator: Display {
     fn judge_measures(&self, measures: &[&[u8]]) -> Vec<Finding>;
 }
 
-/// Returns the number of keys that a range of the type `name` loses, and the measure of each [`RangeValidator`].
+/// What the gate needs to know about a range, or about all ranges of a type.
+#[derive(Clone, Debug, Default)]
+pub(in crate::producer) struct Counted {
+    /// Unlike the counts of the changes, this also holds across a break.
+    pub(in crate::producer) removed_keys: u64,
+    pub(in crate::producer) census: Census,
+}
+
+/// Returns what the gate counts in a range of the type `name`, and the measure of each [`RangeValidator`].
 pub(in crate::producer) fn measure(
     validators: &[Arc<dyn Validator>],
     name: &str,
     [before, after]: [&State; 2],
     changes: &Changes,
-) -> Result<(u64, Vec<Vec<u8>>)> {
+) -> Result<(Counted, Vec<Vec<u8>>)> {
     let (before, after) = (before.taken_for_whole(), after.taken_for_whole());
     let candidate = Candidate::new(CycleKind::Full, &before, &after, changes);
     let measures = validators.iter().filter_map(|validator| match validator.scope() {
         Scope::Ranges(validator) => Some(validator.measure(&candidate)),
         Scope::State | Scope::Counts => None,
     });
-    Ok((candidate.removed_keys(name).unwrap_or(0), measures.collect::<Result<_>>()?))
+    let (removed_keys, census) =
+        (candidate.removed_keys(name).unwrap_or(0), Census::take(&candidate, name, true));
+    Ok((Counted { removed_keys, census }, measures.collect::<Result<_>>()?))
 }
 
 /// Runs all validators on two outlines, of which there is no second if nothing changed.
 ///
-/// `removed` has the number of removed keys of each table, and `measures` those of each task.
+/// `counted` has the sums of each table, and `measures` has those of each task.
 pub(in crate::producer) fn judge_sums(
     validators: &[Arc<dyn Validator>],
     (before, after): (&State, Option<&State>),
-    (changes, removed): (&Changes, &[u64]),
+    (changes, counted): (&Changes, &[Counted]),
     measures: &[&[Vec<u8>]],
 ) -> Vec<Verdict> {
     let candidate = after.map(|after| {
         let mut candidate = Candidate::new(CycleKind::Full, before, after, changes);
-        candidate.removed = Some(removed);
+        candidate.counted = Some(counted);
         candidate
     });
     let mut measures: Vec<_> = measures.iter().map(|of_task| of_task.iter()).collect();

@@ -43,6 +43,10 @@ pub struct Finding {
     pub advice: Option<Advice>,
     /// Whether the reason states the count, so that the text does not repeat it.
     has_count_in_reason: bool,
+    /// The ways on, if there are several.
+    remedy: Option<Message>,
+    /// The fields that would lose their values, under their names in manifests.
+    lost_fields: Vec<String>,
 }
 
 impl Finding {
@@ -85,10 +89,26 @@ impl Finding {
         self
     }
 
+    /// Sets the ways on. The text then ends with a semicolon and this remedy.
+    pub(in crate::producer) fn advising(self, remedy: Message) -> Self {
+        Self { remedy: Some(remedy), ..self }
+    }
+
+    /// Sets the fields of the type that would lose their values, so that their readers can be named.
+    pub(in crate::producer) fn losing(self, lost_fields: Vec<String>) -> Self {
+        Self { lost_fields, ..self }
+    }
+
+    /// Returns each of those fields with its type.
+    pub(in crate::producer) fn lost_fields(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.lost_fields.iter().filter_map(|field| Some((self.type_name.as_deref()?, &field[..])))
+    }
+
     /// Returns the text of the finding with its advice.
     #[must_use]
     pub fn message(&self) -> Message {
         let facts = Message::new(Facts(self).to_string());
+        let facts = self.remedy.iter().fold(facts, |facts, remedy| facts + "; " + remedy.clone());
         self.advice.iter().fold(facts, |facts, advice| facts + ", or " + advice.clone())
     }
 }

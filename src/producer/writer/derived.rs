@@ -6,13 +6,12 @@ use std::sync::atomic::Ordering;
 
 use super::{ChangeWriter, CycleWriter, Writer};
 use crate::error::Result;
-use crate::error::internals::ErrorInternals;
 use crate::producer::unfilled::ProducerFields;
 use crate::producer::{Producer, ProducerError};
 use crate::record::private::{Description, Plan, continued};
 use crate::record::{Coverage, Keyed, Value};
 use crate::schema::{Schema, TypeIndex};
-use crate::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
+use crate::unfilled::FieldsByType;
 use crate::wire::RecordBuilder;
 
 thread_local! {
@@ -22,33 +21,26 @@ thread_local! {
 impl Producer {
     /// Adds the derived struct `T` to the producer's schema. Fields that the dataset has keep their stored types.
     ///
+    /// If `T` lacks a populated field, its cycles need [`allow_missing`](crate::producer::ProducerBuilder::allow_missing).
+    ///
     /// # Errors
-    /// `Invalid` if a field or the key does not match the dataset, or if `T` lacks a stored field that the newest
-    /// version still wrote, and that cannot be null or seems to be renamed. `hollowcast schema URL --readers` lists the
-    /// programs that read such a field.
+    /// `Invalid` if a field or the key does not match the dataset.
     pub fn declare<T: Keyed>(&mut self) -> Result<()> {
         let schema = continued(&self.known_schema(), &T::DESCRIPTION, &self.settings.schema)?;
-        self.set_derived_schema(schema, &T::DESCRIPTION, false)
+        self.set_derived_schema(schema, &T::DESCRIPTION)
     }
 }
 
 /// Methods of [`Producer`] that only Hollowcast's own crates use.
 pub trait DerivedSchema {
     /// Sets a schema that continues the type `own`, and lists the fields that it lacks in the next manifests.
-    fn set_derived_schema(&mut self, schema: Schema, own: &Description, allow_missing: bool) -> Result<()>;
+    fn set_derived_schema(&mut self, schema: Schema, own: &Description) -> Result<()>;
 }
 
 impl DerivedSchema for Producer {
-    fn set_derived_schema(&mut self, schema: Schema, own: &Description, allow_missing: bool) -> Result<()> {
+    fn set_derived_schema(&mut self, schema: Schema, own: &Description) -> Result<()> {
         let coverage = Coverage::in_schema(&schema, own)?;
         let lacking = FieldsByType::of_type(own.name, coverage.lacking_fields());
-        let next = NextVersion { schema: &schema, lacking: &lacking, is_complete: true };
-        let guard = if allow_missing { Guard::Nothing } else { Guard::DefaultsAndRenames };
-        let losses = refused_losses(self.state(), &self.unfilled_fields(), next, guard);
-        if !losses.is_empty() {
-            let lost = losses.iter().map(|loss| &loss.name[..]);
-            return Err(coverage.refusal(lost).losing(Loss::fields(&losses)));
-        }
         self.set_lacking_fields(lacking);
         self.set_schema(schema);
         Ok(())

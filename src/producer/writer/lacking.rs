@@ -23,17 +23,19 @@ pub(super) struct Lacking {
 }
 
 impl Lacking {
-    /// Returns `None` if no record was derived or serialized.
-    fn into_fields(self, schema: &Schema, type_name: &str, kind: CycleKind) -> Option<BTreeSet<String>> {
+    /// Returns the lacking fields, and those that only maps lack; `None` if no record was derived or serialized.
+    fn into_fields(self, schema: &Schema, type_name: &str, kind: CycleKind) -> Option<[BTreeSet<String>; 2]> {
         let derived = self.derived.into_inner().expect("no thread panics");
         let derived = derived.into_values().reduce(|all, more| &all | &more);
-        let Some(stated) = self.serialized.into_inner() else { return derived };
+        let Some(stated) = self.serialized.into_inner() else { return Some([derived?, BTreeSet::new()]) };
         let [of_structs, of_maps] =
             stated.absent(schema).map(|members| fields_among(schema, type_name, &members));
         // A map may leave out its nulls, so a few changes do not show that a member is gone.
         let of_maps = of_maps.into_iter().filter(|field| kind == CycleKind::Full || field.default.is_some());
-        let serialized = of_structs.into_iter().chain(of_maps).map(|field| field.name);
-        Some(serialized.chain(derived.unwrap_or_default()).collect())
+        let of_maps: BTreeSet<_> = of_maps.map(|field| field.name).collect();
+        let others =
+            of_structs.into_iter().map(|field| field.name).chain(derived.unwrap_or_default()).collect();
+        Some([&of_maps | &others, &of_maps - &others])
     }
 }
 
@@ -41,8 +43,9 @@ impl CycleWriter {
     pub(super) fn list_lacking_fields(&mut self) {
         let schema = self.baseline.parent.schema();
         for (record_type, lacking) in schema.types().iter().zip(self.lacking.drain(..)) {
-            if let Some(fields) = lacking.into_fields(schema, &record_type.name, self.kind) {
+            if let Some([fields, sparse]) = lacking.into_fields(schema, &record_type.name, self.kind) {
                 self.baseline.lacking.0.insert(record_type.name.clone(), fields);
+                self.baseline.sparse.0.insert(record_type.name.clone(), sparse);
             }
         }
     }

@@ -13,7 +13,8 @@ use crate::wire::mapping::{StatedFields, Value, encode};
 impl Writer {
     /// Adds `record` to the type `type_name`; see the [mapping](crate::dynamic#serde). Fields that it lacks are null or have their default.
     ///
-    /// A stored field that all records of the cycle lack is listed as unfilled in the version, with a warning.
+    /// A stored field that all records of the cycle lack is listed as unfilled in the version, which
+    /// [`allow_missing`](crate::producer::ProducerBuilder::allow_missing) must accept.
     ///
     /// # Errors
     /// As [`Writer::add`], and `Invalid` if a value has no field or does not match it.

@@ -153,7 +153,7 @@ async fn types_can_be_dropped_and_added_and_stated_anew() {
     let (dataset, [first]) = (fixture.dataset(), named(0..40, "one"));
     published(build(&mut driver(&fixture).await, &dataset, &[first, rivers(&["Po", "Rhine", "Elbe"])]).await);
     let lakes = declarations::schema(vec![("Lake", &["name"], fields(&[("name", DeclaredType::Text)]))]);
-    let mut second = Driver::start(fixture.producer_builder(lakes)).await.unwrap();
+    let mut second = Driver::start(fixture.producer_builder(lakes).keep_type("City")).await.unwrap();
     let dropping = |name: &str| CycleOptions { drop_types: vec![name.to_owned()], ..CycleOptions::default() };
     let input = Input::new("Lake", 2, [text_record(Some("Como"))]);
     assert_eq!(
@@ -166,7 +166,8 @@ async fn types_can_be_dropped_and_added_and_stated_anew() {
     assert_eq!(consumer.refresh().await.unwrap().route, Some(RefreshRoute::ReverseDelta));
     assert_eq!(consumer.read().table("River").unwrap().len(), 3);
 
-    let mut third = Driver::start(fixture.producer_builder(breaking_schema())).await.unwrap();
+    let mut third =
+        Driver::start(fixture.producer_builder(breaking_schema()).keep_type("Lake")).await.unwrap();
     fails(build(&mut third, &dataset, &named(0..5, "two")).await, ErrorKind::Invalid, "incompatible schema");
     let anew = published(build_with(&mut third, &dataset, dropping("City"), &named(0..5, "two")).await);
     let records = |name| anew.types.iter().find(|(own, ..)| own == name).unwrap().1;
@@ -223,6 +224,31 @@ async fn counts_and_removed_keys_are_judged_over_all_ranges_semantics_7() {
     );
     published(build(&mut driver, &dataset, &named(100..280, "a")).await);
     assert_eq!(cities(&fixture.consumer().await.read()).len(), 180);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_gate_judges_all_ranges_together_semantics_7() {
+    let fixture = Fixture::new();
+    let (mut driver, dataset) =
+        (Driver::start(fixture.guarded_builder(schema())).await.unwrap(), fixture.dataset());
+    published(build(&mut driver, &dataset, &named(0..200, "a")).await);
+    fails(build(&mut driver, &dataset, &named(21..221, "a")).await, ErrorKind::Invalid, "21 of 200 records");
+    let with_names = |count: u32| {
+        let nameless = |id: u32| vec![1 << 32, u64::from(id)];
+        [Input::new(
+            "City",
+            4,
+            (20..200).map(|id| if id < 20 + count { city(id, "a") } else { nameless(id) }),
+        )]
+    };
+    // Some ranges have no name left, which alone is no loss.
+    for count in [1, 19] {
+        published(build(&mut driver, &dataset, &with_names(count)).await);
+    }
+    fails(build(&mut driver, &dataset, &with_names(0)).await, ErrorKind::Invalid, "all their values: name;");
+    for count in [18, 0] {
+        published(build(&mut driver, &dataset, &with_names(count)).await);
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -216,7 +216,8 @@ async fn a_warm_start_accepts_a_type_of_a_later_version_but_no_misspelt_one_sema
     publish(&fixture).await.stop().await;
     Operator::new(&fixture.dataset(), "ada").pin("", Version(1), "").await.unwrap();
     let lakes = declarations::schema(vec![("Lake", &["name"], fields(&[("name", DeclaredType::Text)]))]);
-    let mut producer = fixture.producer_builder(lakes).start().await.unwrap();
+    let mut producer =
+        fixture.producer_builder(lakes).keep_type("City").keep_type("River").start().await.unwrap();
     let lake = text_record(Some("Chad"));
     published(producer.incremental(|writer| writer.upsert_words(writer.type_index("Lake")?, &lake)).await);
     let start = |types: [&str; 2]| fixture.quiet_consumer().memory(fixture.mapped()).types(types).start();

@@ -59,8 +59,13 @@ impl Fixture {
         store.dataset(DATASET).unwrap().with_environment(self.environment.clone()).with_retries(retries)
     }
 
-    /// A producer on the heap that takes over from any other.
+    /// A producer on the heap that takes over from any other, and may remove any number of keys.
     pub(crate) fn producer_builder(&self, schema: Schema) -> ProducerBuilder {
+        self.guarded_builder(schema).allow_shrink()
+    }
+
+    /// The same without any consent.
+    pub(crate) fn guarded_builder(&self, schema: Schema) -> ProducerBuilder {
         let builder = Producer::builder(&self.dataset(), schema);
         builder.memory(Memory::Heap).takeover(TakeoverPolicy::TakeOver)
     }

@@ -50,8 +50,9 @@ fn another(seed: u64) -> Fixture {
 
 /// Publishes a version with a snapshot, in which city 1 has this name.
 async fn publish(fixture: &Fixture, name: &str) {
-    let (mut producer, options) =
-        (fixture.producer().await, CycleOptions { snapshot: true, ..CycleOptions::default() });
+    let builder = fixture.producer_builder(schema()).skip_stored_rules("they only have to be mirrored");
+    let mut producer = builder.start().await.unwrap();
+    let options = CycleOptions { snapshot: true, ..CycleOptions::default() };
     published(producer.cycle_with(options, |writer| add(writer, &[(1, name)])).await);
     producer.stop().await;
 }

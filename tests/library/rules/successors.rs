@@ -69,7 +69,9 @@ async fn a_producer_may_know_fewer_fields_than_the_dataset_semantics_9() {
     published(grown.await);
     let consumer = fixture.consumer().await;
 
-    let mut older = fixture.producer().await;
+    let refused = fixture.producer().await.incremental(|writer| upsert(writer, &[(2, "Kristiania")])).await;
+    assert!(refused.unwrap_err().to_string().contains("lacks these fields: people"));
+    let mut older = fixture.producer_builder(schema()).allow_missing("people").start().await.unwrap();
     published(older.incremental(|writer| upsert(writer, &[(2, "Kristiania")])).await);
     assert_eq!(consumer.refresh().await.unwrap().route, Some(RefreshRoute::Delta));
     let state = consumer.read();

@@ -149,7 +149,7 @@ impl Site {
         let tail = self.tail().await;
         let signed = self.get(tail.name()).await;
         self.strip().await;
-        Box::pin(publish(producer(&self.keyless()), "forged")).await.unwrap();
+        Box::pin(publish(producer(&self.keyless()).skip_stored_rules("forged"), "forged")).await.unwrap();
         self.put(tail.name(), signed).await;
     }
 
@@ -175,7 +175,7 @@ pub(super) fn entry(number: u64) -> ObjectName {
 }
 
 pub(super) fn producer(dataset: &Dataset) -> ProducerBuilder {
-    let builder = Producer::builder(dataset, schema()).writer("importer");
+    let builder = Producer::builder(dataset, schema()).writer("importer").allow_shrink();
     builder.memory(Memory::Heap).takeover(TakeoverPolicy::TakeOver)
 }
 

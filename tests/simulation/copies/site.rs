@@ -63,6 +63,7 @@ impl Site {
         self.cities.remove(&(1 + choices.below(CITIES as usize) as u32));
         self.versions.lock().unwrap().insert(label.clone(), self.cities.clone());
         let builder = Producer::builder(&self.dataset, schema())
+            .allow_shrink()
             .memory(Memory::Heap)
             .takeover(TakeoverPolicy::TakeOver)
             .parts(2)

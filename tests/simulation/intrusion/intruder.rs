@@ -55,8 +55,10 @@ pub(super) async fn strike(store: &FaultyStore, twin: &FaultyStore, choices: &mu
         (_, Ok(tail)) if last.0 < 1 << 30 => {
             let entry = released(&tail, Sequence(last.0 + choices.below(2) as u64), choices);
             dataset.put(&entry.name(), entry.encode().unwrap().bytes).await.unwrap();
-            let builder =
-                Producer::builder(&dataset, schema()).memory(Memory::Heap).break_if_unreadable(true);
+            let builder = Producer::builder(&dataset, schema())
+                .allow_shrink()
+                .memory(Memory::Heap)
+                .break_if_unreadable(true);
             let Ok(mut producer) = builder.takeover(TakeoverPolicy::TakeOver).start().await else { return };
             let options = CycleOptions { accept_break: true, ..CycleOptions::default() };
             let _ = producer.cycle_with(options, |writer| add(writer, &[(1, "forged")])).await;

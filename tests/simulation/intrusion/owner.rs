@@ -119,8 +119,10 @@ impl Owner {
     ) -> Result<Content> {
         let content = Content::from([(1, format!("signed {}", choices.number())), (2, "Oslo".to_owned())]);
         let cities: Vec<_> = content.iter().map(|(id, name)| (*id, name.as_str())).collect();
-        let builder =
-            Producer::builder(dataset, schema()).memory(Memory::Heap).takeover(TakeoverPolicy::TakeOver);
+        let builder = Producer::builder(dataset, schema())
+            .allow_shrink()
+            .memory(Memory::Heap)
+            .takeover(TakeoverPolicy::TakeOver);
         let mut producer = builder.break_if_unreadable(options.accept_break).start().await?;
         producer.cycle_with(options, |writer| add(writer, &cities)).await?;
         self.contents.insert(producer.entry().latest.unwrap().hash, content.clone());

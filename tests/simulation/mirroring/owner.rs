@@ -103,8 +103,10 @@ impl Owner {
 
     async fn publish(&mut self, options: CycleOptions, choices: &mut Choices) -> String {
         let (dataset, name) = (self.connect(&self.store, choices), choices.number().to_string());
-        let builder =
-            Producer::builder(&dataset, schema()).memory(Memory::Heap).takeover(TakeoverPolicy::TakeOver);
+        let builder = Producer::builder(&dataset, schema())
+            .allow_shrink()
+            .memory(Memory::Heap)
+            .takeover(TakeoverPolicy::TakeOver);
         let mut producer = builder.start().await.unwrap();
         if producer.cycle_with(options, |writer| add(writer, &[(1, &name), (2, "Oslo")])).await.is_ok() {
             self.names.insert(producer.entry().latest.unwrap().hash, name.clone());

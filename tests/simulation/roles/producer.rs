@@ -56,6 +56,8 @@ impl Publisher<'_> {
             Vec::from_iter(Quality::Invalid.is_in(candidate.after().tags()).then(|| Finding::new("invalid")))
         };
         let builder = Producer::builder(dataset, schema)
+            .allow_shrink()
+            .allow_missing("*")
             .writer(name)
             .memory(Memory::Heap)
             .compression(if world.chance(10) { Compression::default() } else { Compression::Plain })

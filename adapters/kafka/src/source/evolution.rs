@@ -8,7 +8,7 @@ use std::sync::Arc;
 use anyhow::Result;
 use hollowcast::internal::format::Tags;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
+use hollowcast::internal::unfilled::{FieldsByType, Loss, NextVersion, refused_losses};
 use hollowcast::{Error, ErrorKind, Schema, State};
 use hollowcast_records::ingest::json_lines::JsonParser;
 use hollowcast_runtime::feed::{CopyAgain, fill_advice};
@@ -186,8 +186,7 @@ impl Arrivals<'_> {
         let mut unfilled = FieldsByType::of_type(type_name, accepted.iter().filter_map(field));
         unfilled.merge(self.unfilled.clone());
         let next = NextVersion { schema: stored, lacking: &lacking, is_complete: self.is_replay };
-        let guard = if self.setup.allow_missing { Guard::Nothing } else { Guard::Everything };
-        let lost = Loss::fields(&refused_losses(parent, &unfilled, next, guard));
+        let lost = Loss::fields(&refused_losses(parent, &unfilled, next, &self.setup.allow_missing));
         if !lost.has_fields() {
             return Ok(());
         }
@@ -205,7 +204,7 @@ impl Arrivals<'_> {
             let (columns, advice) = (gone.join(", "), fill_advice(type_name, &gone, &new));
             format!(
                 "topic {name}, partition {partition}, offset {offset}: the schema lacks the column {columns}, which {type_name} \
-                 has: {advice}; otherwise restore it, or set source.allow_missing"
+                 has: {advice}; otherwise restore it, or set source.allow_missing = {gone:?}"
             )
         };
         Err(Error::new(ErrorKind::Invalid, reason).losing(lost).into())

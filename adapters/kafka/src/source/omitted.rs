@@ -77,5 +77,5 @@ async fn read(dataset: &Dataset) -> Result<Option<FieldsByType>> {
         Err(error) if error.is_loss() => return Ok(None),
         manifest => Remembered::read(dataset, &manifest?).await,
     };
-    Ok(remembered.version.map(|_| remembered.omissions.columns))
+    Ok(remembered.ok().map(|remembered| remembered.omissions.columns))
 }

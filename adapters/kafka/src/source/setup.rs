@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Result, bail, ensure};
+use hollowcast::internal::unfilled::AllowMissing;
 use hollowcast::schema::infer::{ColumnLabel, InferenceOptions};
 use hollowcast_runtime::feed::SourceContext;
 
@@ -28,7 +29,7 @@ pub(super) struct Setup {
     pub(super) protobuf: Option<Protobuf>,
     pub(super) key_format: KeyFormat,
     pub(super) envelope: Envelope,
-    pub(super) allow_missing: bool,
+    pub(super) allow_missing: AllowMissing,
     pub(super) fill: FillSetting,
     pub(super) skips: bool,
     pub(super) unconverted: Unconverted,
@@ -109,7 +110,7 @@ impl Setup {
             registry,
             key_format: kafka.key_format,
             envelope: kafka.envelope,
-            allow_missing: context.allow_missing,
+            allow_missing: context.allowed_missing(),
             fill: FillSetting::new(context.fill.clone()),
             skips: kafka.invalid == InvalidMessages::Skip,
             unconverted: Unconverted::default(),

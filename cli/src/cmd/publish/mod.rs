@@ -14,7 +14,7 @@ use anyhow::Result;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use hollowcast::Schema;
-use hollowcast::producer::CycleOptions;
+use hollowcast::producer::{CycleOptions, ProducerBuilder};
 use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
 use hollowcast_records::internal::FileSearch;
 use hollowcast_records::internal::shell::quoted;
@@ -160,7 +160,7 @@ pub(crate) struct Publish {
     /// Only print the types of the dataset as such lines
     #[arg(long, hide = true)]
     stored_types: bool,
-    /// With --declare, do not warn that this type is not written
+    /// With --declare, allow a new type although this one is not written
     #[arg(long, value_name = "TYPE", value_delimiter = ',', hide = true)]
     keep_type: Vec<String>,
     /// Records to add or replace by key; all other records stay
@@ -200,19 +200,20 @@ pub(crate) struct Publish {
     /// options take the name of the field. Pass it with each version.
     #[arg(long, value_name = "[TYPE=]FIELD=COLUMN", help_heading = COLUMNS)]
     fill: Vec<String>,
-    /// Publish a column that --omit has left out; the dataset remembers --omit until then. Can be repeated
+    /// Publish a column that --omit has left out, or a new column of a type that has omitted ones; can be repeated
     #[arg(long, value_name = "[TYPE=]COLUMN", help_heading = COLUMNS)]
     include: Vec<String>,
     #[command(flatten)]
     origin: origin::OriginArgs,
     #[command(flatten)]
     version: VersionArgs,
-    /// Allow files without all columns of the dataset; missing values become null or the default
+    /// Accept that a field loses its values, because its column is missing, empty or renamed; can be repeated
     ///
-    /// You only need to pass this once. Later versions may lack the same columns, but a file that loses another column
-    /// is still refused. For a renamed column, use --fill.
-    #[arg(long, help_heading = CHECKS)]
-    allow_missing: bool,
+    /// Its values become null or the default. You only need to pass this once: later versions may lack the same column.
+    /// To keep the values of a renamed column, use --fill. Without a field, the option accepts any missing column, but
+    /// neither an empty nor a renamed one.
+    #[arg(long, value_name = "[TYPE=]FIELD", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = CHECKS)]
+    allow_missing: Vec<String>,
     /// Allow files without records; by default, an empty file is refused if the dataset has records
     #[arg(long, help_heading = CHECKS)]
     allow_empty: bool,
@@ -275,23 +276,18 @@ impl Publish {
         self.refuse_second_reader_of_standard_input()?;
         let given = self.schema.as_deref().map(read_schema).transpose().map_err(hollowcast::Error::from)?;
         let search = self.file_search(common)?;
-        let (dataset, mut options) = (search.open_dataset()?, self.input_options(given));
+        let (dataset, options) = (search.open_dataset()?, self.input_options(given));
         let declarations = self.declare.as_deref().map(declared::read_declarations).transpose()?;
-        options.allow_missing |= declarations.is_some() && declared::variable_allows_missing()?;
-        let publisher = self
-            .version
-            .publisher(options)
-            .references(self.reference.clone())
-            .declarations(declarations.clone());
-        let (mut unwritten, mut stored) = (None, None);
-        let draft = publisher.draft(self.version.producer(&dataset, common)?, |newest| {
-            unwritten =
-                declarations.as_ref().zip(newest).map(|(all, newest)| self.unwritten_types(all, newest));
+        let publisher =
+            self.version.publisher(options).references(self.reference.clone()).declarations(declarations);
+        let producer =
+            self.keep_type.iter().fold(self.version.producer(&dataset, common)?, ProducerBuilder::keep_type);
+        let mut stored = None;
+        let draft = publisher.draft(producer, |newest| {
             stored = newest.map(|newest| newest.schema().clone());
             self.input(&search)
         });
         let draft = draft.await?;
-        Box::pin(declared::warn_of_unwritten_types(&unwritten.unwrap_or_default(), &draft)).await;
         if let Some(old) = stored.filter(|_| self.schema.is_none() && self.declare.is_none()) {
             let warning = |name: &String| changed_types(name, &old, draft.records.schema(), &self.column);
             self.drop_type.iter().filter_map(warning).for_each(message);
@@ -361,7 +357,8 @@ impl Publish {
             new_type: self.new_type,
             new_column: self.new_column,
             widen: self.widen,
-            allow_missing: self.allow_missing,
+            allow_missing: false,
+            allow_missing_fields: self.allow_missing.clone(),
             accept_break: self.accept_break,
         }
     }

@@ -113,7 +113,7 @@ impl Publish {
 
         let input = InputOptions { content: Content::Complete, ..self.input_options(None) };
         let publisher = self.version.publisher(input);
-        let remembered = Box::pin(Remembered::read(&source, &manifest)).await;
+        let remembered = Box::pin(Remembered::read(&source, &manifest)).await?;
         let origin = Origin {
             state: loaded.state,
             remembered,

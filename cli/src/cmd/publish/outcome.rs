@@ -64,9 +64,9 @@ fn cause_of(error: &anyhow::Error) -> Option<FailureCause> {
         return None;
     }
     Some(match error.downcast_ref::<ProducerError>() {
+        _ if error.lost_fields().is_some() => FailureCause::Columns,
         Some(refused) if refused.findings().is_some() => FailureCause::Checks,
         Some(ProducerError::Duplicate { .. } | ProducerError::Record { .. }) => FailureCause::Input,
-        _ if error.lost_fields().is_some() => FailureCause::Columns,
         _ if error.downcast_ref::<InputError>().is_some() => FailureCause::Input,
         _ => FailureCause::Other,
     })

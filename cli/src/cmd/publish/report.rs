@@ -86,10 +86,11 @@ pub(in crate::cmd) fn report(
     }
 }
 
-/// Prints the findings as JSON if checks have refused the version.
+/// Prints the findings as JSON if checks have refused the version, unless [`report_lost_fields`] does that.
 pub(super) fn report_refusal(error: &hollowcast::Error) -> Result<()> {
     let finding = |check: &str, message: String| json!({"check": check, "message": message});
     let findings: Vec<_> = match error.downcast_ref() {
+        _ if error.lost_fields().is_some() => return Ok(()),
         Some(ProducerError::Refused(verdicts)) => verdicts
             .iter()
             .flat_map(|verdict| verdict.findings.iter().map(|it| finding(&verdict.validator, it.to_string())))

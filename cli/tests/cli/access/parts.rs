@@ -26,7 +26,10 @@ fn publish(sandbox: &Sandbox, version: u64, options: &[&str]) {
     let [items, shops] =
         [("Item", items), ("Shop", shops)].map(|(name, file)| format!("{name}={}", file.display()));
     sandbox
-        .run("publish", &[&[&*items, &*shops, "--key=Item=id", "--key=Shop=id"], options].concat())
+        .run(
+            "publish",
+            &[&[&*items, &*shops, "--key=Item=id", "--key=Shop=id", "--allow-shrink"], options].concat(),
+        )
         .succeeds();
 }
 

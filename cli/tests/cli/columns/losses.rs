@@ -7,9 +7,7 @@ use crate::support::{Sandbox, compiled_schema};
 fn a_loss_is_accepted_once_until_the_column_returns() {
     let sandbox = dataset("1.csv", "id,price,fax\n1,5,x\n", &[]);
     sandbox.publish("2.csv", "id,price\n1,5\n", &[]).fails(3, &["columns: fax;", "--fill fax=COLUMN"]);
-    sandbox
-        .publish("2.csv", "id,price\n1,5\n", &["--allow-missing"])
-        .fails(0, &["no longer populates Item.fax"]);
+    assert_eq!(sandbox.publish("2.csv", "id,price\n1,5\n", &["--allow-missing=fax"]).succeeds().stderr, "");
     assert_eq!(sandbox.publish("3.csv", "id,price\n1,6\n", &[]).succeeds().stderr, "");
     sandbox.publish("4.csv", "id,net\n1,6\n", &[]).fails(3, &["columns: price, and", "--fill price=net;"]);
     assert_eq!(unfilled(&sandbox), ["Item.fax"]);
@@ -62,7 +60,7 @@ fn nested_and_rare_members_are_listed() {
     sandbox.publish("2.jsonl", second, &[]).succeeds();
     assert_eq!(unfilled(&sandbox), ["Item.sale"]);
     let light = r#"{"id":2,"size":{"cm":3}}"#;
-    sandbox.publish("3.jsonl", light, &[]).fails(3, &["columns: size.kg;"]);
+    sandbox.publish("3.jsonl", light, &[]).fails(3, &["fields: size.kg;"]);
     sandbox.publish("3.jsonl", light, &["--allow-missing"]).succeeds();
     assert_eq!(unfilled(&sandbox), ["Item.sale", "Item.Size.kg"]);
     sandbox.publish("4.jsonl", r#"{"id":2,"size":{"cm":4}}"#, &[]).succeeds();
@@ -88,7 +86,7 @@ mod busy {
 
     #[cfg(feature = "services")]
     #[test]
-    fn the_service_warns_of_a_loss_and_obeys_what_the_dataset_remembers() {
+    fn the_service_accepts_a_named_loss_and_obeys_what_the_dataset_remembers() {
         let sandbox = dataset("1.csv", "id,price,fax,cost\n1,5,x,3\n", &["--omit=cost"]);
         let file = path(&sandbox, "items.csv", "id,net,cost\n1,6,3\n");
         let start = |name, allows: &str| {
@@ -99,13 +97,8 @@ mod busy {
                 .envs([("HOLLOWCAST_SOURCE_FILL", "price=net"), ("HOLLOWCAST_SOURCE_ALLOW_MISSING", allows)]);
             crate::support::service::Service::spawn(&sandbox, name, &mut command)
         };
-        let service = start("first", "true");
+        let service = start("first", "fax");
         service.logs("published version 2");
-        let log = service.log();
-        assert!(
-            log.lines().any(|line| line.contains("WARN") && line.contains("no longer populates Item.fax")),
-            "{log}"
-        );
         service.terminate();
         sandbox.file("items.csv", "id,net,cost\n1,7,3\n");
         start("second", "false").logs("published version 3");

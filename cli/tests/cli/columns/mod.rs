@@ -1,6 +1,7 @@
 //! Columns that are lost, renamed or omitted, for each way to publish files.
 
 mod fills;
+mod gate;
 mod losses;
 mod omissions;
 mod promotion;

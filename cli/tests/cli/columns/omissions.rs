@@ -83,11 +83,15 @@ fn a_published_column_is_omitted_as_a_loss() {
     sandbox.publish("1.csv", all, &["--omit=cost"]).fails(3, &["to be left out: cost", "--allow-missing"]);
     assert!(!sandbox.dataset().join("omitted").exists());
     sandbox.publish("1.csv", all, &["--omit=cost", "--allow-missing"]).succeeds();
-    sandbox
-        .run("rollback", &["1"])
-        .fails(0, &["version 1 has the values of Item.cost, which the dataset omits"]);
-    sandbox.publish("1.csv", all, &[]).fails(13, &[]);
-    sandbox.run("unpin", &["latest"]).succeeds();
+    sandbox.run("set", &["1", "price=6"]).succeeds();
+    for options in [&["1"][..], &["1", "--dry-run"]] {
+        sandbox.run("rollback", options).fails(3, &["version 1 has values of cost", "--from-version 1"]);
+    }
+    // Consumers were not pinned.
+    assert_eq!(records(&sandbox), "{'id':1,'price':6,'cost':null}");
+    super::promote(&sandbox, &sandbox, &["--from-version=1"]).succeeds();
+    sandbox.run("rollback", &["3"]).succeeds();
+    sandbox.run("rollback", &["2"]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'price':5,'cost':null}");
 }
 
@@ -97,15 +101,13 @@ fn an_edit_gives_an_omitted_column_no_new_value() {
     let sandbox = dataset("1.csv", all, &[]);
     sandbox.publish("1.csv", all, &["--omit=cost", "--allow-missing"]).succeeds();
     sandbox.run("set", &["1", "cost=4"]).fails(3, &["omits the column cost of Item", "pass --include cost"]);
-    sandbox.run("rollback", &["1"]).succeeds();
     sandbox.run("set", &["1", "price=6"]).succeeds();
-    sandbox.run("set", &["1", "cost=4"]).fails(3, &["omits the column cost of Item"]);
 }
 
 #[test]
 fn neither_another_letter_case_nor_a_repeated_header_publishes_it() {
     let sandbox = private();
-    sandbox.change("--merge", "2.csv", "id,COST\n1,3\n", &["--new-column"]).fails(2, &["--omit COST"]);
+    sandbox.change("--merge", "2.csv", "id,COST\n1,3\n", &["--new-column"]).fails(3, &["--omit COST"]);
     sandbox.publish("3.csv", "id,price,cost,cost\n1,9,3,3\n", &[]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'price':9}");
 }
@@ -118,30 +120,47 @@ fn the_refusal_of_a_row_does_not_quote_it() {
 }
 
 #[test]
-fn a_file_may_not_lose_an_omitted_column_and_gain_another() {
+fn a_new_column_beside_an_omitted_one_must_be_included() {
     let (sandbox, advice) =
-        (private(), ["2.", "renamed to unit_cost", "--omit unit_cost", "--include unit_cost"]);
+        (private(), ["omits cost", "same values: unit_cost", "--omit unit_cost", "--include unit_cost"]);
     let (renamed, other) = ("id,price,unit_cost\n1,5,3\n", path(&sandbox, "a.csv", "id,price,cost\n2,5,3\n"));
-    sandbox.publish("2.csv", renamed, &[]).fails(2, &advice);
-    sandbox.publish("2.csv", renamed, &["--accept-break"]).fails(2, &advice);
-    sandbox.publish("2.csv", renamed, &[&other]).fails(2, &advice);
-    sandbox.publish("2.csv", renamed, &[&other, "--allow-missing"]).fails(2, &advice);
-    sandbox.publish("2.jsonl", r#"{"id":1,"price":5,"unit_cost":3}"#, &[&other]).fails(2, &advice);
-    sandbox.change("--upsert", "2.csv", renamed, &["--new-column"]).fails(2, &advice);
+    sandbox.publish("2.csv", renamed, &[]).fails(3, &advice);
+    sandbox.publish("2.csv", renamed, &["--accept-break"]).fails(3, &advice);
+    sandbox.publish("2.csv", "id,price,cost,unit_cost\n1,5,3,3\n", &[]).fails(3, &advice);
+    sandbox.publish("2.csv", renamed, &[&other, "--allow-missing"]).fails(3, &advice);
+    sandbox.publish("2.jsonl", r#"{"id":1,"price":5,"unit_cost":3}"#, &[]).fails(3, &advice);
+    sandbox.publish("2.csv", renamed, &["--drop-type=Item"]).fails(3, &advice);
+    sandbox.change("--merge", "2.csv", "id,unit_cost\n1,3\n", &["--new-column"]).fails(3, &advice);
+    sandbox.change("--upsert", "2.csv", renamed, &["--new-column"]).fails(3, &advice);
     sandbox.publish("2.csv", renamed, &["--include=unit_cost"]).succeeds();
     sandbox.publish("3.csv", "id,price,unit_cost,cost\n1,5,3,9\n", &[]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'price':5,'unit_cost':3}");
 }
 
 #[test]
-fn a_column_may_come_in_a_later_version() {
+fn a_new_column_is_doubted_long_after_the_omitted_one_has_gone() {
     let sandbox = private();
     sandbox.publish("2.csv", "id,price\n1,6\n", &[]).succeeds();
-    sandbox.publish("3.csv", "id,price,a\n1,6,x\n", &[]).succeeds();
-    sandbox.publish("4.csv", "id,price,a,b\n1,6,x,y\n", &["--omit=cost"]).succeeds();
-    // A name that no file has ever had may be misspelled.
-    sandbox.publish("4.csv", "id,price,a,b\n1,6,x,y\n", &["--omit=txa"]).succeeds();
-    sandbox.publish("5.csv", "id,price,a,b,tax\n1,6,x,y,1\n", &["--omit=txa"]).fails(2, &["renamed to tax"]);
+    sandbox.publish("3.csv", "id,price,a,b\n1,6,x,y\n", &["--include=a"]).fails(3, &["same values: b;"]);
+    sandbox.publish("3.csv", "id,price,a,b\n1,6,x,y\n", &["--include=a", "--omit=b"]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1,'price':6,'a':'x'}");
+}
+
+#[test]
+fn a_dataset_that_has_vanished_is_not_created_again_with_its_omitted_column() {
+    let (sandbox, content) = (private(), "id,price,cost\n1,5,3\n");
+    let first =
+        |more: &[&str]| sandbox.publish("1.csv", content, &[&["--type=Item", "--key=id"], more].concat());
+    fs::remove_dir_all(sandbox.dataset()).unwrap();
+    for _ in 0..2 {
+        first(&[]).fails(3, &["was at this URL omitted cost", "--omit cost", "--include cost"]);
+    }
+    first(&["--omit=cost"]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1,'price':5}");
+    fs::remove_dir_all(sandbox.dataset()).unwrap();
+    first(&["--include=cost"]).succeeds();
+    fs::remove_dir_all(sandbox.dataset()).unwrap();
+    first(&[]).succeeds();
 }
 
 #[tokio::test]

@@ -36,10 +36,10 @@ fn a_break_names_the_fields_as_files_do() {
 fn losses_are_accepted_once_and_those_of_the_source_are_passed_on() {
     let production = dataset("1.csv", "id,price,fax,zip\n1,5,x,y\n", &[]);
     let staging = dataset("1.csv", "id,zip,price\n1,y,5\n", &[]);
-    promote(&staging, &production, &[]).fails(3, &["lacks these fields: Item.fax;"]);
+    promote(&staging, &production, &[]).fails(3, &["lacks these fields: fax;"]);
     promote(&staging, &production, &["--allow-missing"]).succeeds();
     staging.publish("2.csv", "id,price\n1,6\n", &["--allow-missing"]).succeeds();
-    promote(&staging, &production, &[]).fails(0, &["no longer populates Item.zip"]);
+    promote(&staging, &production, &[]).succeeds();
     assert_eq!(unfilled(&production), ["Item.fax", "Item.zip"]);
 }
 
@@ -79,8 +79,8 @@ fn omissions_apply_and_are_taken_over_by_a_new_dataset() {
     assert_eq!(records(&copy), "{'id':1,'offers':[{'net':5}]}");
 
     let renamed = r#"{"id":1,"unit_cost":3,"offers":[{"cost":1,"net":4}]}"#;
-    staging.publish("4.jsonl", renamed, &["--allow-missing"]).succeeds();
-    promote(&staging, &production, &[]).fails(2, &["renamed to unit_cost"]);
+    staging.publish("4.jsonl", renamed, &["--allow-missing=cost"]).succeeds();
+    promote(&staging, &production, &[]).fails(3, &["same values: unit_cost"]);
 }
 
 #[test]

@@ -19,7 +19,7 @@ impl Site {
             None => (&OWNER[..], advised),
         };
         let command = command.replace("FILE", "next.csv");
-        let ["hollowcast", verb, "URL", rest @ ..] = &command.split(' ').collect::<Vec<_>>()[..] else {
+        let ["hollowcast", verb, _url, rest @ ..] = &command.split(' ').collect::<Vec<_>>()[..] else {
             panic!("{advised} is no command")
         };
         let yes = if rest.contains(&"--from") { &["--yes"][..] } else { &[] };

@@ -30,10 +30,10 @@ fn a_failure_counts_until_a_run_succeeds_or_a_version_follows() {
 fn a_renamed_column_is_no_wrong_usage() {
     let sandbox = Sandbox::new();
     let options = ["--type=Item", "--key=id", "--column=price=Float64", "--omit=cost"];
-    for header in ["id,net,cost", "id,price,expense"] {
+    for (header, status, kinds) in [("id,net,cost", 2, FAILED), ("id,price,expense", 3, &["refused"][..])] {
         sandbox.publish("items.csv", "id,price,cost\n1,2,3\n", &options).succeeds();
-        sandbox.publish("items.csv", &format!("{header}\n1,2,3\n"), &options).fails(2, &[]);
-        finds(&sandbox, &[], FAILED, 9);
+        sandbox.publish("items.csv", &format!("{header}\n1,2,3\n"), &options).fails(status, &[]);
+        finds(&sandbox, &[], kinds, 9);
     }
 }
 

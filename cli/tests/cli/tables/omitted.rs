@@ -42,8 +42,8 @@ fn the_special_values_of_duckdb_are_read_or_can_be_omitted() {
 #[test]
 fn an_omitted_column_is_not_published_under_a_new_name() {
     let sandbox = first("1.csv", "id,cost\n1,5\n", &["--omit=cost"]).0;
-    publish(&sandbox, "2.csv", "id,Cost\n1,5\n", &["--omit=cost"]).fails(2, &["renamed to Cost"]);
-    publish(&sandbox, "3.csv", "id,cost,n\n1,5,6\n", &["--omit=cost"]).succeeds();
+    publish(&sandbox, "2.csv", "id,Cost\n1,5\n", &["--omit=cost"]).fails(3, &["same values: Cost"]);
+    publish(&sandbox, "3.csv", "id,cost,n\n1,5,6\n", &["--omit=cost", "--include=n"]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'n':6}");
 }
 

@@ -61,7 +61,11 @@ fn padded<T>(values: impl IntoIterator<Item = T>) -> Vec<Padded<T>> {
 
 impl Fixture {
     async fn publish_packed<T: Keyed + Sync>(&self, records: &[T]) -> Result<()> {
-        self.publish().producer(|producer| producer.packed_snapshots(true)).all(records).await.map(drop)
+        self.publish()
+            .producer(|producer| producer.packed_snapshots(true).allow_shrink())
+            .all(records)
+            .await
+            .map(drop)
     }
 }
 

@@ -230,9 +230,12 @@ pub(crate) fn a_nested_column_of_avro_is_lost_but_another_record_loses_none(site
     service.reaches("Item", json!([item("a"), b, item("c")]))?;
     ensure!(unfilled_fields(&service)?.is_empty());
 
-    service.start(&format!("{}{KEY}\nallow_missing = true", registry.settings()))?;
+    service.start(&format!("{}{KEY}\nallow_missing = ['parts[].width']", registry.settings()))?;
     topic.put("c", framed(3, &parts))?;
-    service.logs("no longer populates Item.Parts.width (it reads as null)")
+    service.until(std::time::Duration::from_millis(300), || {
+        ensure!(unfilled_fields(&service)? == ["Item.Parts.width"], "the field is still populated");
+        Ok(())
+    })
 }
 
 /// Releases before 0.2.0 stored offsets, but nothing about schemas. Messages without a schema lead to such a version too, and the topic is

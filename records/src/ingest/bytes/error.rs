@@ -215,8 +215,8 @@ impl Classify for InputError {
 #[derive(Debug, thiserror::Error)]
 #[error("{}", Message::of(self))]
 pub struct MissingFields {
-    /// The names of the fields, separated by commas.
-    pub fields: String,
+    /// The names of the fields.
+    pub fields: Vec<String>,
     pub(in crate::ingest) is_merge: bool,
 }
 
@@ -226,11 +226,12 @@ impl Classify for MissingFields {
     }
 
     fn advised(&self) -> Option<Message> {
-        let facts = Message::new(format!("the record lacks {}: ", escaped(&self.fields)));
-        Some(match self.is_merge {
-            true => facts + "its key is new, so check the key, or " + Advice::AllowMissing + " to store null",
-            false => facts + Advice::MergeOrAllowMissing,
-        })
+        let facts = Message::new(format!("the record lacks {}: ", escaped(&self.fields.join(", "))));
+        let facts = match self.is_merge {
+            true => facts + "its key is new, so check the key",
+            false => facts + Advice::Merge + " to keep the stored values",
+        };
+        Some(facts + ", or " + Advice::AllowMissing(self.fields.clone()) + " to store null")
     }
 }
 

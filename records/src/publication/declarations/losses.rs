@@ -2,55 +2,22 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use hollowcast::advice::escaped;
-use hollowcast::internal::prelude::*;
-use hollowcast::internal::unfilled::{FieldsByType, Guard, Loss, NextVersion, StoredField, refused_losses};
-use hollowcast::producer::Standby;
-use hollowcast::schema::{Compatibility, Schema, Type};
-use hollowcast::{Error, Result, State};
+use hollowcast::internal::unfilled::StoredField;
+use hollowcast::schema::{Schema, Type};
 
 use super::Declarations;
-use crate::publication::error::Mismatch;
-use crate::publication::{Content, InputOptions, Records};
+use crate::publication::Records;
+use crate::publication::losses::Lacking;
 
 impl Declarations {
-    /// Returns the fields that the records lack. Refuses to lose one that cannot be null.
-    ///
-    /// `standby` has loaded the `newest` version.
-    pub(in crate::publication) fn guard_fields(
-        &self,
-        records: &Records,
-        options: &InputOptions,
-        newest: Option<&State>,
-        standby: &Standby,
-    ) -> Result<FieldsByType> {
-        let types = records.types.iter().filter(|input| !input.sources.is_empty());
-        let types = types.map(|input| (input.name.clone(), self.unwritten(&records.schema, &input.name)));
-        let lacking = FieldsByType(types.collect());
-        let newest = newest.filter(|newest| !options.accept_break || !is_break(newest.schema(), records));
-        let Some(newest) = newest else { return Ok(lacking) };
-        let mut guarded = lacking.clone();
-        for input in &records.types {
-            let is_empty = input.sources.iter().all(|source| source.size().is_ok_and(|size| size == 0));
-            if is_empty || options.drop_types.contains(&input.name) {
-                guarded.0.remove(&input.name);
-            }
+    /// Tells `records` which types their producer knows, and which fields it does not write.
+    pub(in crate::publication) fn describe(&self, records: &mut Records) {
+        for input in records.types.iter_mut().filter(|input| !input.sources.is_empty()) {
+            input.lacking =
+                Some(Lacking { fields: self.unwritten(&records.schema, &input.name), ..Lacking::default() });
         }
-        let is_complete = records.content() == Content::Complete;
-        let next = NextVersion { schema: &records.schema, lacking: &guarded, is_complete };
-        let guard = if options.allow_missing { Guard::Nothing } else { Guard::Defaults };
-        let mut refused = refused_losses(newest, &standby.unfilled_fields(), next, guard);
-        if !refused.is_empty() && !standby.follows_declarations() {
-            // Another kind of writer does not list the fields that it leaves out, so one with only defaults may be lost.
-            let with_values = refused_losses(newest, &FieldsByType::default(), next, guard);
-            refused.retain(|loss| with_values.contains(loss));
-        }
-        if refused.is_empty() {
-            return Ok(lacking);
-        }
-        let text = |loss: &Loss| format!("{} would lose its values", escaped(&loss.name));
-        let fields = refused.iter().map(text).collect::<BTreeSet<_>>().into_iter().collect();
-        Err(Error::from(Mismatch::LostFields { fields }).losing(Loss::fields(&refused)))
+        records.caveats.declared_types = Some(self.tables.iter().map(|table| table.name.clone()).collect());
+        records.caveats.can_fill = false;
     }
 
     /// Returns the fields of a type of `schema`, and of the structs in it, that are not written.
@@ -77,9 +44,4 @@ impl Declarations {
         }
         found
     }
-}
-
-fn is_break(stored: &Schema, records: &Records) -> bool {
-    let kept = stored.without_types(&records.options.drop_types);
-    kept.is_ok_and(|kept| matches!(kept.compatibility(&records.schema), Compatibility::Break(_)))
 }

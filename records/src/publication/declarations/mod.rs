@@ -194,12 +194,6 @@ impl Declarations {
         }
         Ok((schema, types))
     }
-
-    /// Tells whether a type is declared.
-    #[must_use]
-    pub fn has_type(&self, name: &str) -> bool {
-        self.tables.iter().any(|table| table.name == name)
-    }
 }
 
 impl Field {

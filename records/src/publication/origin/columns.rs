@@ -11,8 +11,6 @@ pub(super) struct Matches<'s> {
     pub(super) pairs: Vec<Pair<'s>>,
     /// The fields of the target that get no values, each with its column.
     pub(super) absent: Vec<(String, String)>,
-    /// The columns of the source that the target lacks.
-    pub(super) unknown: Vec<String>,
 }
 
 /// A field of the source, and that of the target which gets its values.
@@ -51,7 +49,6 @@ impl<'s> Matches<'s> {
                 }
                 found.pairs.push(Pair { given, own });
             }
-            found.unknown.extend(given.iter().map(|field| format!("{prefix}{}", field.path)));
         }
         found
     }

@@ -7,22 +7,21 @@ mod schema;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use hollowcast::advice::{Advice, Message};
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::producer::Remembered;
+use hollowcast::internal::producer::{Caveats, Remembered};
 use hollowcast::internal::state::{RowComparison, Stored};
-use hollowcast::internal::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
+use hollowcast::internal::unfilled::{FieldNames, FieldsByType};
 use hollowcast::internal::wire::gather;
 use hollowcast::producer::Writer;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::schema::{Compatibility, Schema, TypeIndex};
 use hollowcast::state::Row;
-use hollowcast::{Error, ErrorKind, Result, State};
+use hollowcast::{Result, State};
 use rayon::prelude::*;
 
 use super::error::Mismatch;
 use super::known::kept_schema;
-use super::omissions::{Part, TypeOmissions, VersionOmissions};
+use super::omissions::{TypeOmissions, VersionOmissions};
 use super::{Content, InputOptions, OptionsError, Records};
 use crate::ingest::for_type;
 use columns::{Matches, has_column};
@@ -51,8 +50,6 @@ pub(super) struct Copied {
     has_same_layout: bool,
     /// The fields of the target that the records do not fill.
     pub(super) lacking: FieldsByType,
-    /// The types of which the source does not say which fields it fills.
-    pub(super) uncertain_types: Vec<String>,
 }
 
 impl Records {
@@ -71,32 +68,35 @@ impl Records {
         }
         let kept = kept_schema(stored, &options)?.unwrap_or_default();
         let (schema, has_same_layout) = next_schema(&kept, source, &omitted, options.accept_break)?;
-        let (mut lacking, mut guarded) = (FieldsByType::default(), FieldsByType::default());
+        let (mut lacking, mut caveats) = (FieldsByType::default(), Caveats::default());
         for own in &types {
             let name = &own.type_name;
-            let matches = Matches::of(source, &schema, name, &own.columns);
-            let is_new_loss = |column: &str| !remembered.has_accepted_omission(name, column);
-            let lost = matches.absent.iter().filter(|(_, column)| is_new_loss(column));
-            guarded.merge(FieldsByType::of_type(name, lost.map(|(field, _)| field.clone())));
-            // The source has accepted these losses, so the producer only warns of them.
-            let is_unfilled = |given: &str| origin.remembered.unfilled.contains(name, given);
-            let unfilled = matches.pairs.iter().filter(|pair| is_unfilled(&pair.given.name));
-            let absent = matches.absent.iter().map(|(field, _)| field.clone());
-            lacking.merge(FieldsByType::of_type(name, absent.chain(unfilled.map(|it| it.own.name.clone()))));
-            if let Some(stored) = stored.filter(|stored| stored.find_type(name).is_some()) {
-                origin.refuse_renamed_omission(own, stored, remembered)?;
+            let Matches { pairs, absent } = Matches::of(source, &schema, name, &own.columns);
+            // The source has accepted the loss of these, and the target that of its omitted columns.
+            let unfilled =
+                pairs.iter().filter(|pair| origin.remembered.unfilled.contains(name, &pair.given.name));
+            let unfilled = FieldsByType::of_type(name, unfilled.map(|pair| pair.own.name.clone()));
+            caveats.accepted.merge(unfilled.clone());
+            lacking.merge(unfilled);
+            for (field, column) in absent {
+                if remembered.has_accepted_omission(name, &column) {
+                    caveats.accepted.insert(name, &field);
+                }
+                lacking.insert(name, field);
+            }
+            caveats
+                .uncertain_types
+                .extend(origin.remembered.unfilled.get(name).is_none().then(|| name.clone()));
+            let included = caveats.included.get_or_insert_with(FieldNames::default);
+            included.extend(own.inclusions());
+            // A source that omits the same columns has made the check of its new fields already.
+            if own.columns.iter().all(|column| origin.remembered.omissions.columns.contains(name, column)) {
+                included.extend(pairs.iter().map(|pair| &pair.own.name));
             }
         }
-        if let Some(newest) = newest.filter(|_| !options.allow_missing) {
-            let next = NextVersion { schema: &schema, lacking: &guarded, is_complete: true };
-            refuse(&refused_losses(newest, &remembered.unfilled, next, Guard::Everything))?;
-        }
-        let names = types.iter().map(|own| own.type_name.clone());
-        let uncertain_types = names.filter(|name| origin.remembered.unfilled.get(name).is_none()).collect();
-        let copied =
-            Copied { state: Arc::clone(&origin.state), omitted, has_same_layout, lacking, uncertain_types };
+        let copied = Copied { state: Arc::clone(&origin.state), omitted, has_same_layout, lacking };
         let omissions = Some(VersionOmissions { remembered: remembered.clone(), types });
-        Ok(Self { types: Vec::new(), origin: Some(copied), omissions, schema, options })
+        Ok(Self { types: Vec::new(), origin: Some(copied), omissions, caveats, schema, options })
     }
 }
 
@@ -126,11 +126,10 @@ impl Origin {
                 ))
                 .into());
             }
-            // The files of the source have the columns that it expects to omit.
-            let expected = self.remembered.omissions.expected();
-            let has = |column: &&String| self.fills(name, column) || expected.contains(name, column);
+            // The files of the source have the columns that it omits.
+            let omitted_there = &self.remembered.omissions.columns;
+            let has = |column: &&String| self.fills(name, column) || omitted_there.contains(name, column);
             own.seen = own.columns.iter().filter(has).cloned().collect();
-            own.is_complete = true;
             types.push(own);
         }
         for given in &self.omit {
@@ -156,22 +155,6 @@ impl Origin {
         let field = has_column(self.state.schema(), type_name, column);
         field.is_some_and(|field| !self.remembered.unfilled.contains(type_name, &field))
     }
-
-    fn refuse_renamed_omission(
-        &self,
-        own: &TypeOmissions,
-        stored: &Schema,
-        remembered: &Remembered,
-    ) -> Result<()> {
-        let name = &own.type_name;
-        // A source that omits the column has made this check for its own files.
-        let omitted_there = self.remembered.omissions.columns.get(name).into_iter().flatten();
-        let seen = own.seen.iter().chain(omitted_there).map(String::as_str).collect();
-        let gained = Matches::of(self.state.schema(), stored, name, &own.columns).unknown;
-        own.refuse_renamed(&[Part { name: "the source", seen, gained }], &remembered.omissions, false, |_| {
-            true
-        })
-    }
 }
 
 /// Returns the schema of the next version, and whether it stores the records of `source` as they are.
@@ -193,18 +176,6 @@ fn next_schema(
     let schema =
         schema::extended(base, source, omitted).map_err(|reasons| Mismatch::SchemaBreak { reasons })?;
     Ok((schema, false))
-}
-
-/// Refuses fields that only the dataset has, because all records would lose their values.
-fn refuse(losses: &[Loss]) -> Result<()> {
-    if losses.is_empty() {
-        return Ok(());
-    }
-    let lost = Loss::fields(losses);
-    let facts =
-        Message::new(format!("the source lacks these fields: {}", Vec::from_iter(lost.names()).join(", ")));
-    let message = facts + "; add them there, or " + Advice::AllowMissing + " to store null or the default";
-    Err(Error::advising(ErrorKind::Invalid, message.on_one_line()).losing(lost))
 }
 
 impl Copied {

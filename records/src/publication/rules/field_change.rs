@@ -15,7 +15,6 @@ use super::rule::{Rule, field_names, rule_as_text, split_type};
 use super::tally::{Tally, judge_measures, measure};
 use crate::filter::FilterError;
 use crate::filter::values::FieldReader;
-use crate::publication::removal::have_same_key;
 use crate::publication::{CountLimit, OptionsError};
 
 pub(super) const NAME: &str = "field change";
@@ -214,4 +213,13 @@ fn is_same(older: &Value, newer: &Value, label: Option<&Logical>) -> bool {
             .is_some_and(|label| label.normalized(older).is_ok_and(|older| older == *newer)),
         _ => older == newer,
     }
+}
+
+/// Tells whether both states have a type, with the same key fields.
+fn have_same_key(before: &State, after: &State, name: &str) -> bool {
+    let key_of = |state: &State| {
+        let keys = state.table(name).filter(|table| !table.keys().is_keyless())?.keys();
+        Some((state.schema().key_names(state.schema().find_type(name)?), keys.kinds().to_vec()))
+    };
+    key_of(before).is_some_and(|key| Some(key) == key_of(after))
 }

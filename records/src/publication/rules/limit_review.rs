@@ -7,7 +7,6 @@ use hollowcast::producer::Limit;
 
 use super::MaxFieldChange;
 use super::rule::{Rule as _, split_type};
-use crate::publication::removal::allowed;
 use crate::publication::{CountLimit, OfType};
 
 /// The limits that do not suit the types of a version, and a change of the rules that mends them all.
@@ -108,13 +107,13 @@ impl<'r> StoredLimit<'r> {
     fn refuses_one_of(&self, records: u64) -> bool {
         matches!(self.value, Limit::Percent(percent) if percent > 0.0)
             && records > 0
-            && allowed(self.value, records) == 0
+            && self.value.of(records) == 0
     }
 
     fn allows_more_than(&self, other: &StoredLimit<'_>, records: u64) -> bool {
         match (self.value, other.value) {
             (Limit::Percent(own), Limit::Percent(other)) => own > other,
-            (own, other) => allowed(own, records) > allowed(other, records),
+            (own, other) => own.of(records) > other.of(records),
         }
     }
 

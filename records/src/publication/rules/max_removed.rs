@@ -3,12 +3,12 @@
 use std::fmt::{self, Display};
 use std::str::FromStr;
 
+use hollowcast::internal::prelude::*;
 use hollowcast::internal::producer::Scope;
-use hollowcast::producer::{Candidate, CountChange, Finding, Validator};
+use hollowcast::producer::{Candidate, CountChange, Finding, Limit, Validator};
 use hollowcast::state::Table;
 use serde::Deserialize;
 
-use crate::publication::removal::{allowed, count_removed};
 use crate::publication::{CountLimit, OfType, OptionsError};
 
 /// Refuses a version that removes too many keys of a type, however many it adds: `10%`, `1000` or `Item=10%`.
@@ -51,6 +51,10 @@ impl Validator for MaxRemoved {
         true
     }
 
+    fn removal_limit(&self) -> Option<(Option<&str>, Limit)> {
+        Some((self.0.type_name.as_deref(), self.0.value.0))
+    }
+
     fn scope(&self) -> Scope<'_> {
         Scope::Counts
     }
@@ -75,11 +79,12 @@ impl Validator for MaxRemoved {
 impl MaxRemoved {
     fn judge_keys(&self, candidate: &Candidate<'_>, before: &Table) -> Option<Finding> {
         let (name, keys, CountLimit(limit)) = (before.name(), before.len(), self.0.value);
-        let (removed, reason) = match count_removed(candidate, name) {
-            Some((removed, _)) => (removed, "too many keys would be removed"),
+        let has_records = candidate.after().table(name).is_some_and(|after| !after.is_empty());
+        let (removed, reason) = match has_records.then(|| candidate.removed_keys(name)).flatten() {
+            Some(removed) => (removed, "too many keys would be removed"),
             None => (keys, "it would be emptied, dropped or get another key, which removes all its keys"),
         };
-        (removed > allowed(limit, keys)).then(|| {
+        (removed > limit.of(keys)).then(|| {
             let found = format!("{removed} ({:.1} %)", removed as f64 * 100.0 / keys as f64);
             Finding::new(reason).of_type(name).expected(format!("at most {limit} of {keys}"), found)
         })

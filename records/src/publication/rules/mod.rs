@@ -36,7 +36,7 @@ pub use unique::Unique;
 pub struct Rules {
     /// Limit the number of removed keys; added keys do not offset them: `10%`, `1000`, `Airport=10%`
     ///
-    /// Deletions count too. As an option of a writer, a limit above half also allows complete files to remove that many keys.
+    /// Deletions count too. A limit above the default also allows complete files to remove that many keys.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]LIMIT"))]
     pub max_removed: Vec<MaxRemoved>,
     /// Refuse records that fail this filter of `find`: `price>0`, `Item:name!=null`; can be repeated

@@ -1,8 +1,6 @@
 //! The rule that a filter holds for every record.
 
 use std::str::FromStr;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::producer::{RangeValidator, Scope};
@@ -43,8 +41,6 @@ pub struct Require {
     text: String,
     type_name: Option<String>,
     condition: Condition,
-    /// Whether the user has been warned of a misspelling.
-    is_warned: Arc<AtomicBool>,
 }
 
 rule_as_text!(Require);
@@ -54,12 +50,7 @@ impl FromStr for Require {
 
     fn from_str(text: &str) -> Result<Self, FilterError> {
         let (type_name, condition) = split_type(text);
-        Ok(Self {
-            text: text.to_owned(),
-            type_name,
-            condition: condition.parse()?,
-            is_warned: Arc::default(),
-        })
+        Ok(Self { text: text.to_owned(), type_name, condition: condition.parse()? })
     }
 }
 
@@ -72,6 +63,13 @@ impl Rule for Require {
 
     fn compile(&self, schema: &Schema, record: &RecordType) -> Result<Requirement, FilterError> {
         let field = FieldReader::new(schema, record, self.condition.compared(schema, record))?;
+        // A second condition may be meant for another type.
+        let (text, context) = (split_type(&self.text).1, Context::Rule(self.type_name()));
+        let mut types = [record].into_iter().chain(schema.types());
+        if let Some(found) = types.find_map(|record| Misspelling::find(text, Some((schema, record)), context))
+        {
+            return Err(FilterError::Ambiguous { explanation: found.explain(&self.text) });
+        }
         if field.value_type == Type::Text && field.label.is_none() && self.is_about_numbers() {
             let expected = "a field with numbers, because 0.00 and n/a are above 0 as strings: give the column a type of numbers, \
                             or put the value in double quotes to compare strings";
@@ -92,7 +90,6 @@ impl Validator for Require {
         if candidate.kind() != CycleKind::Incremental {
             return self.judge_unchanged(after);
         }
-        self.log_warning(after.schema());
         self.findings(after, |table, requirement| {
             let written = candidate.changes(table.name()).filter_map(|record| record.after());
             Ok(self.finding(self.tally(after, table, search(table, written, requirement)?)?))
@@ -100,7 +97,6 @@ impl Validator for Require {
     }
 
     fn judge_unchanged(&self, newest: &State) -> Vec<Finding> {
-        self.log_warning(newest.schema());
         self.findings(newest, |table, requirement| {
             Ok(self.finding(self.tally_all(newest, table, requirement)?))
         })
@@ -113,7 +109,6 @@ impl Validator for Require {
 
 impl RangeValidator for Require {
     fn scanned_types(&self, schema: &Schema) -> Result<Vec<String>> {
-        self.log_warning(schema);
         Ok(self.for_types(schema).map_err(OptionsError)?.iter().map(|(name, _)| (*name).to_owned()).collect())
     }
 
@@ -127,27 +122,6 @@ impl RangeValidator for Require {
 }
 
 impl Require {
-    /// Keeps the rule and its clones from logging a warning.
-    pub(in crate::publication) fn silence(&self) {
-        self.is_warned.store(true, Ordering::Relaxed);
-    }
-
-    fn log_warning(&self, schema: &Schema) {
-        if !self.is_warned.load(Ordering::Relaxed)
-            && let Some(warning) = self.warning(Some(schema))
-        {
-            tracing::warn!("{warning}");
-        }
-    }
-
-    fn misspelling(&self, schema: Option<&Schema>) -> Option<Misspelling> {
-        let find = |of| Misspelling::find(split_type(&self.text).1, of, Context::Rule(self.type_name()));
-        let Some(schema) = schema else { return find(None) };
-        // The second condition may be meant for another type.
-        let found = schema.types().iter().filter_map(|record| find(Some((schema, record))));
-        found.max_by_key(|found| found.compares_another_field)
-    }
-
     /// Whether the value is a number without quotes, and a comparison of texts would let wrong numbers pass.
     fn is_about_numbers(&self) -> bool {
         let Condition { operator, value, is_quoted, .. } = &self.condition;
@@ -178,24 +152,6 @@ impl Require {
         let found = tally.offenders;
         (found.count > 0)
             .then(|| Finding::failing(&self.condition.to_string(), found.count, found.examples().cloned()))
-    }
-}
-
-/// What only the other crates of Hollowcast need.
-#[doc(hidden)]
-impl Require {
-    /// Returns a warning if the rule seems to join several conditions, or has the quotes of another language. The rule then does not log it.
-    #[must_use]
-    pub fn warning(&self, schema: Option<&Schema>) -> Option<String> {
-        let warning = self.misspelling(schema)?.explain(&self.text);
-        self.silence();
-        Some(format!("the rule {warning}"))
-    }
-
-    /// Tells whether the value has no quotes, and contains a comparison of another field.
-    #[must_use]
-    pub fn compares_another_field(&self, schema: &Schema) -> bool {
-        self.misspelling(Some(schema)).is_some_and(|found| found.compares_another_field)
     }
 }
 

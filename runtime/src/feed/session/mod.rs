@@ -217,7 +217,8 @@ impl<'f, S: ChangeSource> Session<'f, S> {
             return Err(error);
         };
         let mut reason = refusal.reason.clone().worded(safeguards.wording).to_string();
-        if let Some(lost) = &refusal.lost_fields
+        // The producer has named the readers in its own refusals.
+        if let Some(lost) = refusal.lost_fields.as_ref().filter(|_| !refusal.is_by_check)
             && let Some(readers) = Box::pin(Demand::read(&self.feed.dataset)).await.describe(lost)
         {
             reason = format!("{reason}; {readers}");
@@ -275,6 +276,7 @@ impl<'f, S: ChangeSource> Session<'f, S> {
         self.producer.set_lacking_fields(lacking);
         mark_fed(&mut description.tags, S::NAME);
         if let Some(safeguards) = &self.feed.safeguards {
+            self.producer.set_caveats(safeguards.caveats());
             description.schema = safeguards.with_references(description.schema)?;
         }
         Ok(description)

@@ -24,7 +24,7 @@ fn disk_usage(path: &Path) -> u64 {
 
 /// Replaces all cities by `count` with names of 10 kB, which do not compress well.
 async fn publish(world: &World, count: u32) {
-    let builder = Producer::builder(&world.dataset, schema()).memory(Memory::Heap);
+    let builder = Producer::builder(&world.dataset, schema()).memory(Memory::Heap).allow_shrink();
     let mut producer = builder.takeover(TakeoverPolicy::TakeOver).start().await.unwrap();
     let mut random = producer.version().0;
     let mut letter = || {
@@ -106,7 +106,7 @@ async fn old_versions_make_room_within_the_limit_semantics_24() {
 
 /// Publishes a version for each letter, which changes 200 kB. They compress so well that the producer adds no snapshot.
 async fn publish_repetitive(world: &World, letters: &str) -> BTreeMap<u32, String> {
-    let builder = Producer::builder(&world.dataset, schema()).memory(Memory::Heap);
+    let builder = Producer::builder(&world.dataset, schema()).memory(Memory::Heap).allow_shrink();
     let mut producer = builder.takeover(TakeoverPolicy::TakeOver).start().await.unwrap();
     let mut names = BTreeMap::new();
     for letter in letters.chars() {

@@ -90,8 +90,12 @@ impl World {
             };
         }
         let builder = Producer::builder(&self.dataset, if has_people { later_schema() } else { schema() });
-        let builder =
-            builder.memory(Memory::Heap).takeover(TakeoverPolicy::TakeOver).deltas(deltas).parts(64);
+        let builder = builder
+            .memory(Memory::Heap)
+            .takeover(TakeoverPolicy::TakeOver)
+            .deltas(deltas)
+            .parts(64)
+            .allow_shrink();
         let mut producer = builder.start().await.unwrap();
         let river = text_record(Some(&format!("River {}", self.versions.len() + 1)));
         let outcome = if self.below(8) == 0 {

@@ -44,11 +44,12 @@ impl<'s, 'v> Given<'s, 'v> {
     fn refuse_missing(&self, optional: &[String], is_merge: bool) -> Result<(), Fault> {
         let missing = (0..self.values.len()).filter(|at| self.lacks(*at));
         let missing = missing.map(|at| self.definition.fields[at].shown_name());
-        let missing: Vec<_> = missing.filter(|name| optional.iter().all(|field| field != name)).collect();
+        let missing: Vec<_> =
+            missing.filter(|name| optional.iter().all(|field| field != name)).map(str::to_owned).collect();
         if missing.is_empty() {
             return Ok(());
         }
-        Err(Fault::Refused(MissingFields { fields: missing.join(", "), is_merge }.into()))
+        Err(Fault::Refused(MissingFields { fields: missing, is_merge }.into()))
     }
 }
 

@@ -1,0 +1,228 @@
+//! Refuses a version that would publish a column which the dataset omits, under its own name or under a new one.
+//!
+//! A writer of files leaves such columns out while it reads, and says so with `set_omissions`. The records of all other
+//! writers are searched here.
+
+use rayon::prelude::*;
+
+use super::{Gate, SourceKind, new_columns, option_for};
+use crate::advice::{Advice, Message, command_line, escaped};
+use crate::error::Result;
+use crate::fleet::some_names;
+use crate::identifiers::{DatasetId, Epoch};
+use crate::loader::VersionLoader;
+use crate::omitted::Omissions;
+use crate::omitted::path::ColumnPath;
+use crate::producer::newest::Newest;
+use crate::producer::{Candidate, Finding, ProducerError, Remembered, Verdict};
+use crate::schema::Schema;
+use crate::state::packed::PackedRow;
+use crate::state::{Row, State};
+use crate::unfilled::{FieldsByType, Spelling, Stated};
+use crate::wire::DynamicStruct;
+
+pub(super) const NAME: &str = "omitted columns";
+
+/// The columns that a cycle must not publish.
+#[derive(Clone, Default)]
+pub(in crate::producer) struct Omitted {
+    columns: FieldsByType,
+    /// Whether the writer has left them out itself.
+    are_left_out: bool,
+    /// Before the first version: those that the state directory knows from an earlier dataset at the same URL.
+    former: FieldsByType,
+}
+
+/// Keeps the omitted columns from the beginning of a claim. Until it ends, only its owner can change them.
+#[derive(Default)]
+pub(in crate::producer) struct KnownOmissions(Option<Box<((DatasetId, Epoch), Omitted)>>);
+
+impl Omitted {
+    /// `own` are the omissions of a writer that leaves them out itself.
+    pub(in crate::producer) async fn read(
+        own: Option<&Omissions>,
+        loader: &VersionLoader,
+        newest: &Newest,
+    ) -> Result<Self> {
+        let columns = match own {
+            Some(omissions) => omissions.columns.clone(),
+            None => {
+                let version = (newest.state.dataset(), newest.state.version());
+                let remembered = Remembered::at(loader.dataset(), version, newest.manifest.as_deref());
+                Box::pin(remembered).await?.omissions.columns
+            }
+        };
+        let directory = loader.segments().state_directory().filter(|_| newest.reference.is_none());
+        let former = directory.map(|directory| directory.omissions_at(&loader.dataset().identity()));
+        let former = former.transpose()?.unwrap_or_default().without(&columns);
+        Ok(Self { columns, are_left_out: own.is_some(), former })
+    }
+
+    pub(super) fn has_columns(&self) -> bool {
+        self.columns.has_fields() || self.former.has_fields()
+    }
+
+    /// Tells whether a version with `schema` could have values of the columns.
+    pub(in crate::producer) fn fit_in(&self, schema: &Schema) -> bool {
+        self.columns.iter().any(|(name, column)| !ColumnPath::find(schema, name, column, str::eq).is_empty())
+    }
+}
+
+impl KnownOmissions {
+    /// Runs [`Omitted::read`]. Only the first cycle of the claim with this `epoch` needs a request for that.
+    pub(in crate::producer) async fn get(
+        &mut self,
+        epoch: Epoch,
+        own: Option<&Omissions>,
+        loader: &VersionLoader,
+        newest: &Newest,
+    ) -> Result<Omitted> {
+        let claim = (newest.state.dataset(), epoch);
+        if let Some((_, omitted)) = self.0.as_deref().filter(|(known, _)| *known == claim && own.is_none()) {
+            return Ok(omitted.clone());
+        }
+        let omitted = Omitted::read(own, loader, newest).await?;
+        let is_lasting = own.is_none() && !omitted.former.has_fields();
+        self.0 = is_lasting.then(|| Box::new((claim, omitted.clone())));
+        Ok(omitted)
+    }
+}
+
+pub(super) fn judge(gate: &Gate, candidate: &Candidate<'_>) -> Vec<Finding> {
+    let (before, after) = (candidate.before(), candidate.after());
+    gate.omission_findings([before.schema(), after.schema()], |index, path| match gate.stated[index] {
+        Stated::Nothing => false,
+        Stated::All => has_values(after, index, path),
+        // A change may keep what was published before the omission.
+        Stated::Some => candidate.par_changes(index).any(|change| {
+            let values = |row| values_at(after.schema(), index, path, row);
+            let written = change.after().map(values).unwrap_or_default();
+            !written.is_empty() && Some(written) != change.before().map(values)
+        }),
+    })
+}
+
+impl Gate {
+    /// Refuses a distributed build whose schema can hold an omitted column, because its driver sees no values.
+    pub(in crate::producer) fn refuse_omitted_in_schema(&self, schemas: [&Schema; 2]) -> Result<()> {
+        refuse(self.omission_findings(schemas, |index, _| self.stated[index] == Stated::All))
+    }
+
+    /// `is_written` tells whether the cycle has written a value at a path of the type with some index.
+    fn omission_findings(
+        &self,
+        [published, next]: [&Schema; 2],
+        is_written: impl Fn(usize, &ColumnPath) -> bool,
+    ) -> Vec<Finding> {
+        let Omitted { columns, are_left_out, former } = &self.omitted;
+        let mut findings = Vec::new();
+        for (index, name) in next.types().iter().map(|record_type| &record_type.name[..]).enumerate() {
+            let omitted: Vec<_> = columns.get(name).into_iter().flatten().cloned().collect();
+            let known = findings.len();
+            for column in omitted.iter().filter(|_| !are_left_out) {
+                let paths = paths_of([published, next], name, column).into_iter();
+                let written = paths.filter(|(path, is_new_field)| *is_new_field || is_written(index, path));
+                findings.extend(written.map(|(path, _)| written_finding(next, name, column, &path)));
+            }
+            if findings.len() == known && !omitted.is_empty() {
+                findings.extend(self.new_beside(&omitted, [published, next], name));
+            }
+            let former = former.get(name).into_iter().flatten();
+            findings.extend(former.filter_map(|column| self.undecided(next, name, column)));
+        }
+        findings
+    }
+
+    /// Refuses new columns that nobody has chosen, because one of them may have the values of an `omitted` one.
+    fn new_beside(&self, omitted: &[String], [published, next]: [&Schema; 2], name: &str) -> Option<Finding> {
+        let included = self.caveats.included.as_ref()?.fields(next, name);
+        let new =
+            new_columns(published, next, name).into_iter().filter(|(_, field)| !included.contains(field));
+        let new: Vec<_> = new.map(|(column, _)| column).collect();
+        // Of several new columns, only the user knows which one is private.
+        let option = option_for(next, name, if new.len() > 1 { "COLUMN" } else { new.first()? });
+        let facts = format!(
+            "the dataset omits {}, and these new columns may have the same values: {}",
+            some_names(omitted),
+            some_names(&new)
+        );
+        let omit = match self.source {
+            SourceKind::Files => Message::from(Advice::Omit(option.clone())),
+            _ => "remove them from the source".into(),
+        };
+        let remedy = Message::new("if so, ") + omit + "; otherwise " + Advice::Include(option);
+        Some(Finding::new(escaped(&facts)).of_type(name).advising(remedy))
+    }
+
+    /// Refuses a first version that would forget an omission of the dataset that was at its URL. The store may just not be mounted.
+    fn undecided(&self, next: &Schema, name: &str, column: &str) -> Option<Finding> {
+        let is_decided = match &self.caveats.included {
+            Some(included) if included.covers(name, column) => true,
+            Some(_) if self.source == SourceKind::Files => false,
+            _ => paths_of([&Schema::default(), next], name, column).is_empty(),
+        };
+        let option = option_for(next, name, column);
+        let facts = format!("the dataset that was at this URL omitted {}, and it is gone", escaped(column));
+        let remedy = format!(
+            "check that its store is in place; to begin a new dataset, run `hollowcast publish` with a file, and {}, or {}",
+            command_line(&Advice::Omit(option.clone())),
+            command_line(&Advice::Include(option))
+        );
+        (!is_decided).then(|| Finding::new(facts).of_type(name).advising(Message::new(remedy).on_one_line()))
+    }
+}
+
+/// Refuses a rollback to `old` if that has values of an omitted column.
+pub(in crate::producer) fn refuse_restored(old: &State, omitted: &Omitted) -> Result<()> {
+    let (schema, version) = (old.schema(), old.version());
+    let restored = omitted.columns.iter().filter(|(name, column)| {
+        let mut paths = ColumnPath::find(schema, name, column, str::eq).into_iter();
+        schema.find_type(name).is_some_and(|index| paths.any(|path| has_values(old, index.0 as usize, &path)))
+    });
+    let remedy = format!(
+        "to publish its other fields, run `hollowcast publish URL --from URL --from-version {version}`"
+    );
+    let findings = restored.map(|(name, column)| {
+        let facts = format!("version {version} has values of {}, which the dataset omits", escaped(column));
+        Finding::new(facts).of_type(name).advising(Message::new(&remedy))
+    });
+    refuse(findings.collect())
+}
+
+fn refuse(findings: Vec<Finding>) -> Result<()> {
+    let verdict = Verdict { validator: NAME.to_owned(), findings };
+    if verdict.passed() { Ok(()) } else { Err(ProducerError::refused(vec![verdict])) }
+}
+
+fn has_values(state: &State, index: usize, path: &ColumnPath) -> bool {
+    state.tables()[index].par_rows().any(|row| !values_at(state.schema(), index, path, row).is_empty())
+}
+
+fn values_at(schema: &Schema, index: usize, path: &ColumnPath, row: Row<'_>) -> Vec<String> {
+    let structure = schema.types()[index].structure;
+    row.with_whole(|record| path.values(schema, DynamicStruct::new(schema, structure, record)))
+}
+
+/// Returns where the schema `next` can hold an omitted column, and whether each place is a new field.
+///
+/// Each language has its own spelling, so `UnitCost` counts as `unit_cost`, unless the dataset has such a field
+/// already.
+fn paths_of([published, next]: [&Schema; 2], type_name: &str, column: &str) -> Vec<(ColumnPath, bool)> {
+    let find = |schema| ColumnPath::find(schema, type_name, column, |a, b| Spelling::Similar.matches(a, b));
+    let known = find(published);
+    let paths = find(next).into_iter().map(|path| {
+        let is_new_field = path.is_field && !known.contains(&path);
+        (path, is_new_field)
+    });
+    paths.filter(|(path, is_new_field)| *is_new_field || !path.is_field || path.column() == column).collect()
+}
+
+fn written_finding(schema: &Schema, type_name: &str, column: &str, path: &ColumnPath) -> Finding {
+    Finding::new(format!(
+        "the dataset omits the column {} of {type_name}, but the records have {}; remove it from the records or \
+         their source, or to end the omission, run `hollowcast publish` once with a file, and this time {}",
+        escaped(column),
+        escaped(path.column()),
+        command_line(&Advice::Include(option_for(schema, type_name, column)))
+    ))
+}
