@@ -1,9 +1,9 @@
 //! Describes how a field turns the bits of a message into values, so that two descriptor sets can be compared.
 
-use std::sync::Arc;
+use prost_reflect::prost_types::field_descriptor_proto::Type;
+use prost_reflect::{EnumDescriptor, FieldDescriptor, Kind as ValueType, MessageDescriptor};
 
-use super::types::{EnumType, FieldType, Form, MessageType, Scalar, ValueType};
-use super::wire::WireType;
+use super::types::{Form, map_entry, only_field};
 
 /// The changes of a type after which all older messages still give the same numbers.
 const WIDENINGS: [(&str, &str); 4] =
@@ -13,43 +13,32 @@ const WIDENINGS: [(&str, &str); 4] =
 pub(in super::super) struct Encoding {
     /// Words such as `repeated sint32` or `map from string to enum`. Tags store them, so they must never change.
     pub(super) description: String,
-    pub(super) symbols: Option<Arc<EnumType>>,
+    pub(super) symbols: Option<EnumDescriptor>,
 }
 
 impl Encoding {
     /// `path` has the messages around the field.
-    pub(super) fn of_field(field: &FieldType, types: &[MessageType], path: &[usize]) -> Self {
-        let of = |field: &FieldType| Self::of_value(&field.value, types, path);
-        match field.map_entry(types) {
-            Some(entry) => {
-                of(&entry.fields[1]).after(&format!("map from {} to", of(&entry.fields[0]).description))
-            }
-            None if field.is_repeated => of(field).after("repeated"),
-            None => of(field),
+    pub(super) fn of_field(field: &FieldDescriptor, path: &[MessageDescriptor]) -> Self {
+        if let Some((key, value)) = map_entry(field) {
+            let key = Self::of_field(&key, path).description;
+            return Self::of_field(&value, path).after(&format!("map from {key} to"));
         }
+        let description = word(field.field_descriptor_proto().r#type());
+        let single = match field.kind() {
+            ValueType::Message(message) => Self::of_message(&message, description, path),
+            other => Self { description, symbols: other.as_enum().cloned() },
+        };
+        if field.is_list() { single.after("repeated") } else { single }
     }
 
-    pub(super) fn of_value(value: &ValueType, types: &[MessageType], path: &[usize]) -> Self {
-        let description = match value {
-            ValueType::Scalar(scalar, wire_type) => scalar_name(*scalar, *wire_type).to_owned(),
-            ValueType::Enum(symbols) => {
-                return Self { description: "enum".to_owned(), symbols: Some(Arc::clone(symbols)) };
-            }
-            ValueType::Message(index, wire_type) => {
-                let message = &types[*index];
-                let word = if *wire_type == WireType::Group { "group" } else { "message" };
-                // The name of a message is not on the wire. Its fields are compared one by one instead.
-                match (message.form, path.iter().position(|outer| outer == index)) {
-                    (Form::Wrapper, _) => {
-                        return Self::of_value(&message.fields[0].value, types, path).after("wrapped");
-                    }
-                    (Form::Fields | Form::MapEntry, Some(level)) => {
-                        format!("recursive {word} of level {level}")
-                    }
-                    (Form::Fields | Form::MapEntry, None) => word.to_owned(),
-                    _ => message.name.clone(),
-                }
-            }
+    /// `word` is `message` or `group`.
+    pub(super) fn of_message(message: &MessageDescriptor, word: String, path: &[MessageDescriptor]) -> Self {
+        // The name of a message is not on the wire. Its fields are compared one by one instead.
+        let description = match (Form::of(message), path.iter().position(|outer| outer == message)) {
+            (Form::Wrapper, _) => return Self::of_field(&only_field(message), path).after("wrapped"),
+            (Form::Fields, Some(level)) => format!("recursive {word} of level {level}"),
+            (Form::Fields, None) => word,
+            _ => message.full_name().to_owned(),
         };
         Self { description, symbols: None }
     }
@@ -66,22 +55,7 @@ pub(super) fn keeps_values(old: &str, new: &str) -> bool {
         && old.zip(new).all(|(old, new)| old == new || WIDENINGS.contains(&(old, new)))
 }
 
-fn scalar_name(scalar: Scalar, wire_type: WireType) -> &'static str {
-    match (scalar, wire_type) {
-        (Scalar::Int32, WireType::Fixed32) => "sfixed32",
-        (Scalar::Int64, WireType::Fixed64) => "sfixed64",
-        (Scalar::UInt32, WireType::Fixed32) => "fixed32",
-        (Scalar::UInt64, WireType::Fixed64) => "fixed64",
-        (Scalar::Int32, _) => "int32",
-        (Scalar::Int64, _) => "int64",
-        (Scalar::UInt32, _) => "uint32",
-        (Scalar::UInt64, _) => "uint64",
-        (Scalar::SInt32, _) => "sint32",
-        (Scalar::SInt64, _) => "sint64",
-        (Scalar::Double, _) => "double",
-        (Scalar::Float, _) => "float",
-        (Scalar::Bool, _) => "bool",
-        (Scalar::String, _) => "string",
-        (Scalar::Bytes, _) => "bytes",
-    }
+/// Returns the name of a type as in a `.proto` file, or `enum`, `message` or `group`.
+pub(super) fn word(value_type: Type) -> String {
+    value_type.as_str_name().trim_start_matches("TYPE_").to_lowercase()
 }

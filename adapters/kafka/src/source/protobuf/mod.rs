@@ -1,14 +1,14 @@
 //! Protobuf keys and values, decoded by the user's descriptor set instead of a schema registry.
 //!
-//! At startup, [`settings`] finds the named messages in the [`descriptor_set`], loads their [`types`], and derives the
-//! [`kinds`] that declare the fields of the dataset. The [`transcoder`] then writes each message as JSON, which needs
-//! no further conversion.
+//! At startup, [`settings`] finds the named messages among the [`types`] of the set, and derives the [`kinds`] that
+//! declare the fields of the dataset. The crate `prost-reflect` decodes each message, and the [`transcoder`] writes it as
+//! JSON, which needs no further conversion.
 //!
 //! One descriptor set decodes old and new messages alike. So another set causes a replay, unless its field [`numbers`]
 //! contradict those of the dataset.
 
-mod descriptor_set;
 mod encoding;
+mod framing;
 mod kinds;
 mod numbers;
 mod other_type;
@@ -19,7 +19,6 @@ mod tests;
 mod transcoder;
 mod types;
 mod unknown_fields;
-mod wire;
 
 use std::sync::Arc;
 
@@ -27,19 +26,20 @@ use anyhow::Result;
 use hollowcast::internal::format::Tags;
 use hollowcast::{Error, ErrorKind, State};
 use hollowcast_records::ingest::json_lines::{MAX_LINE, Value};
+use prost_reflect::{DynamicMessage, MessageDescriptor};
 
+use super::conversion::Storage;
 use super::formats::Payload;
 use super::kind::{Field, Kind};
 use super::message::push_name;
 use super::setup::Setup;
-use descriptor_set::DescriptorSet;
 pub(super) use encoding::Encoding;
+use framing::Indexes;
 use numbers::Numbers;
 use other_type::OtherType;
 use transcoder::Transcoder;
-use types::{MessageType, TypeLoader, ValueType};
+use types::Types;
 use unknown_fields::{UnknownField, UnknownFields};
-use wire::{Indexes, WireType};
 
 /// Has a hash of the message types in use, and of the settings that choose them.
 pub(super) const TYPES_TAG: &str = "kafka.protobuf";
@@ -49,7 +49,6 @@ const MAX_MESSAGE_BYTES: usize = 16 << 20;
 
 /// The message types of all topics.
 pub(super) struct Protobuf {
-    types: Vec<MessageType>,
     topics: Vec<TopicTypes>,
     /// The field for the bytes of each value.
     pub(super) raw_field: Option<String>,
@@ -66,7 +65,7 @@ struct TopicTypes {
 
 /// The type of whole keys or values.
 struct Root {
-    index: usize,
+    message: MessageDescriptor,
     kind: Arc<Kind>,
 }
 
@@ -79,8 +78,8 @@ impl Protobuf {
         bytes: &[u8],
     ) -> Result<(Vec<u8>, Arc<Kind>), String> {
         let TopicTypes { value, unknown, other_type, .. } = &self.topics[topic];
-        let (transcoder, indexes, bare) = transcode(&self.types, value.index, bytes, MAX_LINE)?;
-        if let Some(indexes) = indexes.or_else(|| wire::split_prefix(header?).ok()?.0) {
+        let (transcoder, indexes, bare) = transcode(&value.message, bytes, MAX_LINE)?;
+        if let Some(indexes) = indexes.or_else(|| framing::split_prefix(header?).ok()?.0) {
             other_type.note(indexes);
         }
         unknown.add(&transcoder.unknown);
@@ -97,7 +96,7 @@ impl Protobuf {
     /// Returns `None` if the keys of the topic are not Protobuf.
     pub(super) fn key(&self, topic: usize, bytes: &[u8]) -> Result<Option<Payload>, String> {
         let Some(key) = &self.topics[topic].key else { return Ok(None) };
-        let (transcoder, ..) = transcode(&self.types, key.index, bytes, MAX_LINE)?;
+        let (transcoder, ..) = transcode(&key.message, bytes, MAX_LINE)?;
         // Keys that differ only in an ignored field would overwrite each other's records.
         if let Some(UnknownField { message, number }) = transcoder.unknown.first() {
             return Err(format!(
@@ -115,7 +114,7 @@ impl Protobuf {
 
     /// Returns the name of the message type of a topic's values.
     pub(super) fn value_name(&self, topic: usize) -> &str {
-        &self.types[self.topics[topic].value.index].name
+        self.topics[topic].value.message.full_name()
     }
 
     /// Returns the tags for the versions after `continued`. Fails if a number has changed its meaning since that
@@ -125,7 +124,7 @@ impl Protobuf {
         let mut numbers = Numbers::default();
         for (topic, TopicTypes { key, value, .. }) in setup.topics.iter().zip(&self.topics) {
             let renaming = setup.fill.renaming(&topic.type_name);
-            let key = key.as_ref().map(|key| renaming.kind("", &self.key_as_record(key)));
+            let key = key.as_ref().map(|key| renaming.kind("", &Self::key_as_record(key)));
             let added =
                 numbers.add(&topic.type_name, (key.as_ref(), &renaming.kind("", &value.kind)), &mut earlier);
             added.map_err(|change| {
@@ -145,11 +144,11 @@ impl Protobuf {
     }
 
     /// Gives a key that is a single value, such as an `Int64Value`, a field under which its type is remembered.
-    fn key_as_record(&self, key: &Root) -> Kind {
+    fn key_as_record(key: &Root) -> Kind {
         if !key.kind.members().is_empty() {
             return Kind::clone(&key.kind);
         }
-        let encoding = Encoding::of_value(&ValueType::Message(key.index, WireType::Bytes), &self.types, &[]);
+        let encoding = Encoding::of_message(&key.message, "message".to_owned(), &[]);
         let whole = Field::new("(whole key)", Kind::clone(&key.kind));
         Kind::of_fields(vec![Field { number: Some(0), encoding: Some(Arc::new(encoding)), ..whole }])
     }
@@ -201,25 +200,31 @@ pub(super) fn is_unset(row: &Kind, column: &str, value: Value<'_>) -> bool {
 }
 
 /// Returns the transcoder that has written a message, the indexes in its prefix, and the bare message.
-fn transcode<'t, 'b>(
-    types: &'t [MessageType],
-    index: usize,
+fn transcode<'b>(
+    declared: &MessageDescriptor,
     bytes: &'b [u8],
     max_json_bytes: usize,
-) -> Result<(Transcoder<'t>, Option<Indexes<'b>>, &'b [u8]), String> {
-    let invalid = |fault| format!("invalid Protobuf for {}: {fault}", types[index].name);
-    let (indexes, bare) = wire::split_prefix(bytes).map_err(invalid)?;
+) -> Result<(Transcoder, Option<Indexes<'b>>, &'b [u8]), String> {
+    let invalid = |fault: &str| format!("invalid Protobuf for {}: {fault}", declared.full_name());
+    let (indexes, bare) = framing::split_prefix(bytes).map_err(invalid)?;
     if bare.len() > MAX_MESSAGE_BYTES {
         return Err(format!("expected at most {MAX_MESSAGE_BYTES} bytes of Protobuf, found {}", bare.len()));
     }
-    let mut transcoder = Transcoder::new(types, max_json_bytes);
-    transcoder.root(index, bare).map_err(|fault| match indexes {
-        Some(_) => format!(
-            "{}; the message has Confluent's framing, so check that its writer puts message indexes after the schema id",
-            invalid(fault)
-        ),
-        None => invalid(fault),
+    let message = DynamicMessage::decode(declared.clone(), bare).map_err(|error| {
+        // A refusal is written to the store, and the number at the end of an error may be a part of a value.
+        let error = error.to_string();
+        let fault = error.trim_start_matches("failed to decode Protobuf message: ");
+        let fault = invalid(fault.trim_end_matches(|letter| matches!(letter, '0'..='9' | ':' | ' ')));
+        match indexes {
+            Some(_) => format!(
+                "{fault}; the message has Confluent's framing, so check that its writer puts message indexes after the schema id"
+            ),
+            None => fault,
+        }
     })?;
+    let mut transcoder = Transcoder::new(max_json_bytes);
+    transcoder.json.reserve(2 * bare.len());
+    transcoder.message(declared, &message, Storage::Fields).map_err(|fault| invalid(&fault.to_string()))?;
     Ok((transcoder, indexes, bare))
 }
 
@@ -230,10 +235,9 @@ pub fn decode_protobuf(
     bytes: &[u8],
     max_json_bytes: usize,
 ) -> Result<Vec<u8>, String> {
-    let set = DescriptorSet::read(set)?;
-    let mut loader = TypeLoader::new(&set);
-    let index = loader.message(message).ok_or("the set has no such message")?;
-    let (types, _) = loader.finish()?;
-    kinds::of_root(&types, index)?;
-    Ok(transcode(&types, index, bytes, max_json_bytes)?.0.json)
+    let types = Types::read(set)?;
+    let message = types.pool.get_message_by_name(message).ok_or("the set has no such message")?;
+    types.admit([message.clone()].into_iter())?;
+    kinds::of_root(&message)?;
+    Ok(transcode(&message, bytes, max_json_bytes)?.0.json)
 }

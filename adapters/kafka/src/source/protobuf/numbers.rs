@@ -7,12 +7,15 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use hollowcast::internal::format::Tags;
 use hollowcast_runtime::feed::fill_advice;
+use prost_reflect::EnumDescriptor;
+use prost_reflect::prost::Message as _;
 use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::super::kind::{Field, Kind};
 use super::super::long_tag;
 use super::encoding::{Encoding, keeps_values};
-use super::types::EnumType;
+use super::scalars::symbol;
 
 /// Followed by a number. The values of these tags are the parts of one JSON text.
 const NUMBERS_TAG: &str = "kafka.numbers.";
@@ -113,11 +116,13 @@ impl<'n> Comparison<'n> {
             } else if let Some(owner) = self.owners.get(&(path.to_owned(), number)).filter(is_gone) {
                 return Err(self.reuse(&column_of(owner), &column, number));
             }
-            if let Some(symbols) = &encoding.symbols {
-                let names = || symbols.values().map(|(number, name)| (number, name.to_owned())).collect();
-                self.enums.entry(symbols.hash).or_insert_with(names);
-            }
-            let hash = encoding.symbols.as_ref().map(|symbols| symbols.hash);
+            let hash = encoding.symbols.as_ref().map(|symbols| {
+                let names =
+                    || symbols.values().map(|it| (it.number(), symbol(symbols, it.number()))).collect();
+                let hash = hash_of(symbols);
+                self.enums.entry(hash).or_insert_with(names);
+                hash
+            });
             self.columns.insert(column.clone(), Column(number, encoding.description.clone(), hash));
             self.kind(&field.kind, &column)?;
         }
@@ -145,7 +150,7 @@ impl<'n> Comparison<'n> {
             ));
         }
         match (old_hash, &encoding.symbols) {
-            (Some(hash), Some(symbols)) if *hash != symbols.hash => {
+            (Some(hash), Some(symbols)) if *hash != hash_of(symbols) => {
                 let mut old_values = self.enums.get(hash).into_iter().flatten();
                 old_values.try_for_each(|(number, name)| refuse_enum_change(column, *number, name, symbols))
             }
@@ -163,12 +168,15 @@ impl<'n> Comparison<'n> {
     }
 }
 
-fn refuse_enum_change(column: &str, number: i32, old: &str, symbols: &EnumType) -> Result<(), String> {
-    let new = symbols.name(number);
-    if new == Some(old) {
+fn hash_of(symbols: &EnumDescriptor) -> u64 {
+    xxh3_64(&symbols.enum_descriptor_proto().encode_to_vec())
+}
+
+fn refuse_enum_change(column: &str, number: i32, old: &str, symbols: &EnumDescriptor) -> Result<(), String> {
+    let new = symbol(symbols, number);
+    if new == old {
         return Ok(());
     }
-    let new = new.map_or_else(|| number.to_string(), str::to_owned);
     Err(format!(
         "the enum of the field {column} has changed, so {old} in older messages would become {new}: restore \
          {old} = {number}, and give new values unused numbers"

@@ -5,7 +5,9 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::wire::Indexes;
+use prost_reflect::MessageDescriptor;
+
+use super::framing::Indexes;
 
 pub(super) struct OtherType {
     /// The position of the configured type in its file.
@@ -16,7 +18,9 @@ pub(super) struct OtherType {
 }
 
 impl OtherType {
-    pub(super) fn new(expected: Vec<u64>) -> Self {
+    pub(super) fn new(message: &MessageDescriptor) -> Self {
+        // The path alternates between the number of a field of `descriptor.proto` and an index in that field.
+        let expected = message.path().iter().skip(1).step_by(2).map(|index| *index as u64).collect();
         Self { expected, found: OnceLock::new(), is_reported: AtomicBool::new(false) }
     }
 

@@ -6,53 +6,56 @@ use std::io::Write as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hollowcast_records::ingest::Fault;
+use prost_reflect::{EnumDescriptor, Kind as ValueType, MapKey, Value};
 
 use super::super::message::{push_float, push_text};
 use super::kinds::timestamp;
-use super::types::{EnumType, Scalar};
-use super::wire::Entry;
 
 const SECOND_NS: i64 = 1_000_000_000;
 /// The seconds of the years 1 to 9999, to which Protobuf limits a `Timestamp`.
 const TIMESTAMP_SECONDS: std::ops::RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
 
-/// Appends a scalar as JSON. Without an entry, it is the default of its type.
-pub(super) fn push_scalar(scalar: Scalar, entry: Option<&Entry<'_>>, out: &mut Vec<u8>) -> Result<(), Fault> {
-    let (bytes, bits) = (entry.map_or(&[][..], |entry| entry.bytes), || entry.map_or(0, Entry::bits));
-    match scalar {
-        Scalar::Double => push_float(&format!("{:?}", f64::from_bits(bits())), out),
-        Scalar::Float => push_float(&format!("{:?}", f32::from_bits(bits() as u32)), out),
-        Scalar::Int32 => push_plain(bits() as i32, out),
-        Scalar::Int64 => push_plain(bits() as i64, out),
-        Scalar::UInt32 => push_plain(bits() as u32, out),
-        Scalar::UInt64 => push_plain(bits(), out),
-        Scalar::SInt32 => push_plain(unzigzag((bits() as u32).into()), out),
-        Scalar::SInt64 => push_plain(unzigzag(bits()), out),
-        Scalar::Bool => push_plain(bits() != 0, out),
-        Scalar::String => push_text(text(bytes)?, out),
-        Scalar::Bytes => push_bytes(bytes, out),
+/// Appends a scalar or an enum as JSON.
+pub(super) fn push_scalar(declared: &ValueType, value: &Value, out: &mut Vec<u8>) {
+    match value {
+        Value::F64(number) => push_float(&format!("{number:?}"), out),
+        Value::F32(number) => push_float(&format!("{number:?}"), out),
+        Value::I32(number) => push_plain(number, out),
+        Value::I64(number) => push_plain(number, out),
+        Value::U32(number) => push_plain(number, out),
+        Value::U64(number) => push_plain(number, out),
+        Value::Bool(truth) => push_plain(truth, out),
+        Value::String(text) => push_text(text, out),
+        Value::Bytes(bytes) => push_bytes(bytes, out),
+        Value::EnumNumber(number) => {
+            push_text(&symbol(declared.as_enum().expect("it is an enum"), *number), out)
+        }
+        Value::Message(_) | Value::List(_) | Value::Map(_) => unreachable!("the value is a scalar"),
     }
-    Ok(())
 }
 
 /// Returns the key of a map entry as text.
-pub(super) fn map_key(scalar: Scalar, entry: Option<&Entry<'_>>) -> Result<String, Fault> {
-    if scalar == Scalar::String {
-        return text(entry.map_or(&[][..], |entry| entry.bytes)).map(str::to_owned);
+pub(super) fn map_key(key: &MapKey) -> String {
+    match key {
+        MapKey::Bool(truth) => truth.to_string(),
+        MapKey::I32(number) => number.to_string(),
+        MapKey::I64(number) => number.to_string(),
+        MapKey::U32(number) => number.to_string(),
+        MapKey::U64(number) => number.to_string(),
+        MapKey::String(text) => text.clone(),
     }
-    let mut json = Vec::new();
-    push_scalar(scalar, entry, &mut json)?;
-    Ok(String::from_utf8(json).expect("JSON is UTF-8"))
 }
 
-pub(super) fn push_enum(symbols: &EnumType, entry: Option<&Entry<'_>>, out: &mut Vec<u8>) {
-    let Some(number) = entry.map(|entry| entry.bits() as i32) else {
-        return push_text(&symbols.names[0], out);
+/// Returns the first name of a number, or its digits if it has no name.
+pub(super) fn symbol(symbols: &EnumDescriptor, number: i32) -> String {
+    let declared = symbols.enum_descriptor_proto();
+    // The library returns any of several names.
+    let name = if declared.options.as_ref().is_some_and(|options| options.allow_alias == Some(true)) {
+        declared.value.iter().find(|value| value.number() == number).map(|value| value.name().to_owned())
+    } else {
+        symbols.get_value(number).map(|value| value.name().to_owned())
     };
-    match symbols.name(number) {
-        Some(name) => push_text(name, out),
-        None => push_text(&number.to_string(), out),
-    }
+    name.unwrap_or_else(|| number.to_string())
 }
 
 pub(super) fn push_bytes(bytes: &[u8], out: &mut Vec<u8>) {
@@ -61,8 +64,8 @@ pub(super) fn push_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.push(b'"');
 }
 
-pub(super) fn push_timestamp(seconds: i64, nanos: i32, out: &mut Vec<u8>) -> Result<(), Fault> {
-    if !TIMESTAMP_SECONDS.contains(&seconds) || !(0..SECOND_NS).contains(&nanos.into()) {
+pub(super) fn push_timestamp(seconds: i64, nanos: i64, out: &mut Vec<u8>) -> Result<(), Fault> {
+    if !TIMESTAMP_SECONDS.contains(&seconds) || !(0..SECOND_NS).contains(&nanos) {
         return Err(Fault::value("a valid timestamp in the years 1 to 9999", "a time out of range"));
     }
     let (count, mut text) = (i128::from(seconds) * i128::from(SECOND_NS) + i128::from(nanos), String::new());
@@ -71,9 +74,8 @@ pub(super) fn push_timestamp(seconds: i64, nanos: i32, out: &mut Vec<u8>) -> Res
     Ok(())
 }
 
-pub(super) fn push_duration(seconds: i64, nanos: i32, out: &mut Vec<u8>) -> Result<(), Fault> {
-    let nanos = i64::from(nanos);
-    let is_valid = nanos.abs() < SECOND_NS && seconds.signum() * nanos.signum() >= 0;
+pub(super) fn push_duration(seconds: i64, nanos: i64, out: &mut Vec<u8>) -> Result<(), Fault> {
+    let is_valid = (1 - SECOND_NS..SECOND_NS).contains(&nanos) && seconds.signum() * nanos.signum() >= 0;
     let count =
         seconds.checked_mul(SECOND_NS).and_then(|whole| whole.checked_add(nanos)).filter(|_| is_valid);
     let out_of_range = || Fault::value("a valid duration of at most 292 years", "a duration out of range");
@@ -81,14 +83,6 @@ pub(super) fn push_duration(seconds: i64, nanos: i32, out: &mut Vec<u8>) -> Resu
     Ok(())
 }
 
-fn text(bytes: &[u8]) -> Result<&str, Fault> {
-    str::from_utf8(bytes).map_err(|_| Fault::value("a string", "invalid UTF-8"))
-}
-
 fn push_plain(value: impl Display, out: &mut Vec<u8>) {
     write!(out, "{value}").expect("a number can be written to memory");
-}
-
-fn unzigzag(bits: u64) -> i64 {
-    (bits >> 1) as i64 ^ -((bits & 1) as i64)
 }

@@ -1,23 +1,19 @@
 //! Checks the settings for Protobuf, and loads the types that they name. Each error begins with its setting.
 
-use std::fs::File;
-use std::io::Read;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use hollowcast::schema::DeclaredType;
 use hollowcast::schema::infer::field_name;
+use prost_reflect::{DescriptorPool, MessageDescriptor};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::super::configuration::{Envelope, KafkaConfiguration, KeyFormat, MessageFormat};
 use super::super::kind::{Field, Kind};
 use super::super::setup::Topic;
-use super::descriptor_set::DescriptorSet;
 use super::other_type::OtherType;
-use super::types::{MessageType, TypeLoader};
+use super::types::Types;
 use super::{Protobuf, Root, TopicTypes, kinds};
-
-const MAX_SET_BYTES: u64 = 64 << 20;
 
 impl Protobuf {
     /// Returns `None` for another format.
@@ -34,38 +30,40 @@ impl Protobuf {
             !path.is_empty(),
             "Protobuf needs kafka.descriptor_set: create the file with protoc --include_imports --descriptor_set_out=FILE"
         );
-        let bytes = read(path).with_context(|| format!("kafka.descriptor_set: cannot read {path}"))?;
+        let bytes =
+            std::fs::read(path).with_context(|| format!("kafka.descriptor_set: cannot read {path}"))?;
         Self::of_set(&bytes, kafka, topics).map(Some)
     }
 
     pub(super) fn of_set(bytes: &[u8], kafka: &KafkaConfiguration, topics: &[Topic]) -> Result<Self> {
         let unusable =
             |reason| anyhow!("kafka.descriptor_set: cannot use {}: {reason}", kafka.descriptor_set);
-        let set = DescriptorSet::read(bytes).map_err(unusable)?;
-        let mut loader = TypeLoader::new(&set);
-        let values = find_all(&kafka.messages, topics, &set, &mut loader).context("kafka.messages")?;
-        let keys = find_all(&kafka.key_messages, topics, &set, &mut loader).context("kafka.key_messages")?;
+        let types = Types::read(bytes).map_err(unusable)?;
+        let values = find_all(&kafka.messages, topics, &types.pool).context("kafka.messages")?;
+        let keys = find_all(&kafka.key_messages, topics, &types.pool).context("kafka.key_messages")?;
         ensure!(
             kafka.key_format == KeyFormat::Auto || keys.contains(&None),
             "kafka.key_format has no effect, because kafka.key_messages names the keys of all types: remove one of them"
         );
-        let (types, hash) = loader.finish().map_err(unusable)?;
-        let hash = xxh3_64(format!("{hash} {values:?} {keys:?} {}", kafka.raw_field).as_bytes());
-        let of_topic = |((topic, value), key): ((&Topic, Option<usize>), Option<usize>)| {
+        let hash = types.admit(values.iter().chain(&keys).flatten().cloned()).map_err(unusable)?;
+        let names: Vec<_> =
+            values.iter().chain(&keys).map(|it| it.as_ref().map(MessageDescriptor::full_name)).collect();
+        let hash = xxh3_64(format!("{hash} {names:?} {}", kafka.raw_field).as_bytes());
+        let of_topic = |((topic, value), key): ((&Topic, Option<_>), Option<_>)| {
             let name = &topic.type_name;
             let value = value.with_context(|| {
                 format!("kafka.messages lacks the type {name}: add its message type, as in \"{name}=shop.v1.{name}\"")
             })?;
-            let key = key.map(|key| key_root(&types, key)).transpose().context("kafka.key_messages")?;
-            let mut value = value_root(&types, value).context("kafka.messages")?;
+            let key = key.map(key_root).transpose().context("kafka.key_messages")?;
+            let mut value = value_root(value).context("kafka.messages")?;
             if !kafka.raw_field.is_empty() {
                 value.kind = with_raw_field(&value, key.as_ref(), topic, &kafka.raw_field)?;
             }
-            let other_type = OtherType::new(set.position(&types[value.index].name));
+            let other_type = OtherType::new(&value.message);
             Ok(TopicTypes { key, value, unknown: super::UnknownFields::default(), other_type })
         };
         let topics = topics.iter().zip(values).zip(keys).map(of_topic).collect::<Result<_>>()?;
-        Ok(Self { types, topics, raw_field: Some(kafka.raw_field.clone()).filter(|it| !it.is_empty()), hash })
+        Ok(Self { topics, raw_field: Some(kafka.raw_field.clone()).filter(|it| !it.is_empty()), hash })
     }
 }
 
@@ -84,20 +82,12 @@ fn refuse_unused(kafka: &KafkaConfiguration) -> Result<()> {
     }
 }
 
-fn read(path: &str) -> Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    File::open(path)?.take(MAX_SET_BYTES + 1).read_to_end(&mut bytes)?;
-    ensure!(bytes.len() as u64 <= MAX_SET_BYTES, "it has more than {} MiB", MAX_SET_BYTES >> 20);
-    Ok(bytes)
-}
-
-/// Returns for each topic the index of the message type that an entry `TYPE=MESSAGE` gives to it.
+/// Returns for each topic the message type that an entry `TYPE=MESSAGE` gives to it.
 fn find_all(
     entries: &[String],
     topics: &[Topic],
-    set: &DescriptorSet<'_>,
-    loader: &mut TypeLoader<'_>,
-) -> Result<Vec<Option<usize>>> {
+    pool: &DescriptorPool,
+) -> Result<Vec<Option<MessageDescriptor>>> {
     let mut found = vec![None; topics.len()];
     for entry in entries {
         let (type_name, name) = entry.split_once('=').with_context(|| {
@@ -106,32 +96,35 @@ fn find_all(
         let at = topics.iter().position(|topic| topic.type_name == type_name);
         let at =
             at.with_context(|| format!("{entry} names the type {type_name}, which kafka.topics lacks"))?;
-        let index = loader.message(name).with_context(|| {
-            let similar = set.similar(name).map(|full| format!(", such as {full}")).unwrap_or_default();
+        let message = pool.get_message_by_name(name).with_context(|| {
+            let similar = pool.all_messages().find(|known| name.rsplit('.').next() == Some(known.name()));
+            let similar = similar.map(|known| format!(", such as {}", known.full_name())).unwrap_or_default();
             format!("the descriptor set has no message {name}: write a full name with its package{similar}")
         })?;
         ensure!(
-            found[at].replace(index).is_none(),
+            found[at].replace(message).is_none(),
             "{type_name} is listed twice, but a topic has one message type"
         );
     }
     Ok(found)
 }
 
-fn root(types: &[MessageType], index: usize) -> Result<Root> {
-    let kind = kinds::of_root(types, index).map_err(|reason| anyhow!("{} {reason}", types[index].name))?;
-    Ok(Root { index, kind: Arc::new(kind) })
+fn root(message: MessageDescriptor) -> Result<Root> {
+    let kind = kinds::of_root(&message).map_err(|reason| anyhow!("{} {reason}", message.full_name()))?;
+    Ok(Root { message, kind: Arc::new(kind) })
 }
 
-fn value_root(types: &[MessageType], index: usize) -> Result<Root> {
-    let (root, name) = (root(types, index)?, &types[index].name);
+fn value_root(message: MessageDescriptor) -> Result<Root> {
+    let root = root(message)?;
+    let name = root.message.full_name();
     ensure!(matches!(*root.kind, Kind::Struct(_)), "{name} is a single value, not a record with fields");
     Ok(root)
 }
 
 /// A key is a message with scalar fields, or a single value such as a `StringValue`.
-fn key_root(types: &[MessageType], index: usize) -> Result<Root> {
-    let (root, name) = (root(types, index)?, &types[index].name);
+fn key_root(message: MessageDescriptor) -> Result<Root> {
+    let root = root(message)?;
+    let name = root.message.full_name();
     let is_scalar = |kind: &Kind| matches!(kind, Kind::Plain(_) | Kind::Labelled(_) | Kind::Enum(_));
     ensure!(
         is_scalar(&root.kind) || !root.kind.members().is_empty(),

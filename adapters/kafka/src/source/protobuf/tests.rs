@@ -38,7 +38,8 @@ fn delimited(number: u64, bytes: impl AsRef<[u8]>) -> Vec<u8> {
 /// Returns a field of a `DescriptorProto`. `target` is the name of its message type, if it has any.
 fn field(name: &str, number: u64, (label, code): (u64, u64), target: &str) -> Vec<u8> {
     let parts = [delimited(1, name), integer(3, number), integer(4, label), integer(5, code)];
-    delimited(2, [parts.concat(), delimited(6, format!(".{target}"))].concat())
+    let target = if target.is_empty() { Vec::new() } else { delimited(6, format!(".{target}")) };
+    delimited(2, [parts.concat(), target].concat())
 }
 
 fn message(name: &str, fields: &[Vec<u8>]) -> Vec<u8> {
@@ -82,17 +83,17 @@ fn lists_may_be_packed_or_not_and_unknown_groups_are_skipped() {
 #[test]
 fn malformed_messages_are_refused() {
     for (bytes, reason) in [
-        (&b"\x08\x96"[..], "truncated"),
-        (b"\x12\xff\xff\xff\xff\xff\xff\xff\xff\x7f", "truncated"),
-        (b"\x22\x01\x80", "field c: expected more bytes"),
-        (b"\x08\x80\x80\x80\x80\x80\x80\x80\x80\x80\x80\x01", "at most 10 bytes"),
-        (b"\x02\x00", "a field number"),
-        (b"\x0e", "a wire type"),
-        (b"\x44", "the end of a group"),
-        (b"\x43\x4c", "the end of another group"),
-        (b"\x2a\x02\x10\x01", "field m.b: expected a length-delimited value"),
+        (&b"\x08\x96"[..], "invalid varint"),
+        (b"\x12\xff\xff\xff\xff\xff\xff\xff\xff\x7f", "buffer underflow"),
+        (b"\x22\x01\x80", "invalid varint"),
+        (b"\x08\x80\x80\x80\x80\x80\x80\x80\x80\x80\x80\x01", "invalid varint"),
+        (b"\x02\x00", "invalid tag"),
+        (b"\x0e", "invalid wire type"),
+        (b"\x44", "invalid wire type: EndGroup"),
+        (b"\x43\x4c", "unexpected end group"),
+        (b"\x2a\x02\x10\x01", "invalid wire type: Varint"),
         // The second string replaces the first, but readers of the raw bytes would fail.
-        (b"\x12\x01\xff\x12\x00", "invalid UTF-8"),
+        (b"\x12\x01\xff\x12\x00", "not UTF-8"),
         (b"\x00\x00\x00\x00\x01", "message indexes"),
         (b"\x00\x00\x00\x00\x01\x01", "message indexes"),
         (b"\x00\x00\x00\x00\x01\xfe\xff\xff\xff\x0f\x02", "message indexes"),
@@ -105,11 +106,17 @@ fn malformed_messages_are_refused() {
 }
 
 #[test]
+fn an_error_quotes_no_value() {
+    let error = decode(&varint(4_111_111_111_111_111)).unwrap_err();
+    assert_eq!(error, "invalid Protobuf for M: invalid key value");
+}
+
+#[test]
 fn messages_are_limited_in_depth_and_length() {
     let nested = |levels| (1..levels).fold(Vec::new(), |inner, _| delimited(5, inner));
     decode(&nested(32)).unwrap();
     assert_refused(decode(&nested(33)), "at most 32 levels");
-    assert_refused(decode(&[0x43; 33]), "at most 32 levels");
+    assert_refused(decode(&[0x43; 200]), "recursion limit");
 
     // The tag and the length of this unknown field take five bytes.
     let padded = |length: usize| delimited(9, vec![0; length - 5]);
@@ -118,10 +125,9 @@ fn messages_are_limited_in_depth_and_length() {
 }
 
 #[test]
-fn defaults_and_replaced_values_count_towards_the_limit_on_json() {
+fn defaults_count_towards_the_limit_on_json() {
     decode(&b"\x2a\x00".repeat(300)).unwrap();
     assert_refused(decode(&b"\x2a\x00".repeat(400)), "at most 10000 bytes of JSON");
-    assert_refused(decode(&b"\x12\x00".repeat(6000)), "at most 10000 bytes of JSON");
 }
 
 #[test]
@@ -130,7 +136,7 @@ fn times_beyond_their_range_are_refused() {
     for (seconds, nanos) in [(-62_135_596_801, 0), (0, -1), (0, 1_000_000_000), (i64::MAX, 0)] {
         assert!(timestamp(seconds, nanos, &mut Vec::new()).is_err(), "{seconds} s, {nanos} ns");
     }
-    for (seconds, nanos) in [(9_223_372_036, 854_775_808), (1, -1), (0, i32::MIN), (i64::MIN, 0)] {
+    for (seconds, nanos) in [(9_223_372_036, 854_775_808), (1, -1), (0, i64::MIN), (i64::MIN, 0)] {
         assert!(duration(seconds, nanos, &mut Vec::new()).is_err(), "{seconds} s, {nanos} ns");
     }
 }
@@ -148,10 +154,6 @@ fn schemas_are_limited_in_depth_and_size() {
     chain(128, 1).unwrap();
     assert_refused(chain(129, 1), "more than 128 levels");
     assert_refused(chain(40, 2), "more than 100000 types");
-    assert_refused(
-        decode_protobuf(&set(&"p".repeat(1023), &[message("M", &[])]), "M", &[], 100),
-        "1024 bytes",
-    );
 }
 
 #[test]
@@ -159,10 +161,9 @@ fn damaged_descriptor_sets_are_refused() {
     let (a, entry) = (field("a", 1, (OPTIONAL, INT32), ""), delimited(7, integer(7, 1)));
     let load = |messages: &[Vec<u8>]| decode_protobuf(&set("", messages), "M", &[], 100);
     for (fields, reason) in [
-        (vec![a.clone(), field("b", 1, (OPTIONAL, INT32), "")], "no name or number of its own"),
-        (vec![a.clone(), field("a", 2, (OPTIONAL, INT32), "")], "no name or number of its own"),
-        (vec![field("a", 1, (OPTIONAL, 19), "")], "no known type"),
-        (vec![field("a", 1, (OPTIONAL, MESSAGE), "Other")], "lacks the type Other"),
+        (vec![a.clone(), field("b", 1, (OPTIONAL, INT32), "")], "already used"),
+        (vec![a.clone(), field("a", 2, (OPTIONAL, INT32), "")], "conflicts with field"),
+        (vec![field("a", 1, (OPTIONAL, MESSAGE), "Other")], "is not defined"),
         (vec![a.clone(), entry], "does not have the fields"),
     ] {
         assert_refused(load(&[message("M", &fields)]), reason);
@@ -174,16 +175,21 @@ fn damaged_descriptor_sets_are_refused() {
     );
     assert_refused(decode_protobuf(&[], "M", &[], 100), "it has no files");
     decode_protobuf(&set("", &[message("M", &[])]).repeat(2), "M", &[], 100).unwrap();
-    assert_refused(load(&[message("M", &[]), message("M", &[a])]), "two different definitions of M");
+    assert_refused(load(&[message("M", &[]), message("M", &[a])]), "defined twice");
+}
+
+#[test]
+fn editions_are_refused_only_in_the_types_that_are_used() {
+    let file = [delimited(1, "b.proto"), message("New", &[]), delimited(12, "editions")];
+    let both = [set("", &[message("M", &[])]), delimited(1, file.concat())].concat();
+    assert_eq!(decode_protobuf(&both, "M", &[], 100).unwrap(), b"{}");
+    assert_refused(decode_protobuf(&both, "New", &[], 100), "b.proto uses editions");
 }
 
 /// Returns the tags after `earlier` for the record type `Item`, whose message is `M` among these definitions.
 fn tags_after(earlier: &Tags, definitions: &[Vec<u8>]) -> Result<Tags, String> {
-    let bytes = set("", definitions);
-    let set = DescriptorSet::read(&bytes)?;
-    let mut loader = TypeLoader::new(&set);
-    let index = loader.message("M").unwrap();
-    let kind = kinds::of_root(&loader.finish()?.0, index)?;
+    let types = Types::read(&set("", definitions))?;
+    let kind = kinds::of_root(&types.pool.get_message_by_name("M").unwrap())?;
     let mut numbers = Numbers::default();
     numbers.add("Item", (None, &kind), &mut Numbers::of(earlier))?;
     Ok(numbers.tags())
@@ -192,7 +198,9 @@ fn tags_after(earlier: &Tags, definitions: &[Vec<u8>]) -> Result<Tags, String> {
 fn enumeration(name: &str, values: &[(&str, u64)]) -> Vec<u8> {
     let value =
         |(name, number): &(&str, u64)| delimited(2, [delimited(1, name), integer(2, *number)].concat());
-    delimited(5, [delimited(1, name), values.iter().flat_map(value).collect()].concat())
+    let has_alias = values.iter().any(|(name, _)| *name == "ALIAS");
+    let options = delimited(3, integer(2, has_alias.into()));
+    delimited(5, [delimited(1, name), values.iter().flat_map(value).collect(), options].concat())
 }
 
 /// The tag is a sample of the stored format. Add further samples, but do not change it.
@@ -278,16 +286,16 @@ fn the_number_of_a_removed_field_stays_taken() {
 fn other_message_indexes_are_reported_once() {
     let outer = message("Outer", &["A", "B", "C"].map(|name| delimited(3, delimited(1, name))));
     let bytes = set("shop.v1", &[message("First", &[]), enumeration("E", &[("A", 0)]), outer]);
-    let set = DescriptorSet::read(&bytes).unwrap();
+    let set = Types::read(&bytes).unwrap();
     for (name, same, other, found) in [
         ("shop.v1.First", &[0_u8][..], &[2_u8, 2][..], "[1]"),
         ("shop.v1.First", &[2, 0][..], &[4, 0, 0][..], "[0, 0]"),
         ("shop.v1.Outer.C", &[4, 2, 4][..], &[0][..], "[0]"),
     ] {
-        let other_type = OtherType::new(set.position(name));
+        let other_type = OtherType::new(&set.pool.get_message_by_name(name).unwrap());
         let warning = |indexes: &[u8]| {
             let prefix = [&[0, 0, 0, 0, 7][..], indexes].concat();
-            other_type.note(wire::split_prefix(&prefix).unwrap().0.unwrap());
+            other_type.note(framing::split_prefix(&prefix).unwrap().0.unwrap());
             other_type.take_warning(name)
         };
         assert_eq!(warning(same), None);
@@ -304,20 +312,4 @@ fn each_unknown_field_is_reported_once_up_to_a_limit() {
     unknown.add(&(1..100).map(field).collect::<Vec<_>>());
     assert_eq!(unknown.take_warnings().len(), 19);
     assert!(unknown.take_warnings().is_empty());
-}
-
-mod busy {
-    use super::*;
-
-    #[test]
-    fn the_definitions_and_members_of_a_set_are_limited() {
-        let messages: Vec<_> = (0..=100_000).map(|at| message(&format!("M{at}"), &[])).collect();
-        assert_refused(decode_protobuf(&set("", &messages), "M0", &[], 100), "more than 100000 messages");
-        let fields: Vec<_> =
-            (1..=100_001).map(|at| field(&format!("f{at}"), at, (OPTIONAL, INT32), "")).collect();
-        assert_refused(
-            decode_protobuf(&set("", &[message("M", &fields)]), "M", &[], 100),
-            "more than 100000 fields",
-        );
-    }
 }

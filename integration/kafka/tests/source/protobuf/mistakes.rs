@@ -65,9 +65,9 @@ pub(crate) fn protobuf_that_is_malformed_is_held_or_skipped(site: &Site) -> Resu
     service.reaches("Item", json!([record]))?;
 
     let invalid = [
-        (valid[..valid.len() - 1].to_vec(), "truncated"),
-        (vec![2 << 3 | 2, 1, b'x'], "field in_stock: expected a varint, found the wrong wire type"),
-        (vec![1 << 3 | 2, 1, 0xff], "field id: expected a string, found invalid UTF-8"),
+        (valid[..valid.len() - 1].to_vec(), "invalid varint"),
+        (vec![2 << 3 | 2, 1, b'x'], "invalid wire type: LengthDelimited (expected Varint)"),
+        (vec![1 << 3 | 2, 1, 0xff], "data is not UTF-8 encoded"),
         (
             oracle.value(ITEM, "at { seconds: 253402300800 }", "bare")?.bytes,
             "field at: expected a valid timestamp",
