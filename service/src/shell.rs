@@ -14,10 +14,22 @@ const GRACE: Duration = Duration::from_secs(5);
 /// The time between two looks at processes that were told to end.
 const LOOK: Duration = Duration::from_millis(20);
 
-/// Returns the command that runs `line` in a shell, without input.
+/// Runs its argument with `pipefail`. With `xpg_echo`, `echo` expands backslashes as in `dash`, which is the usual `sh`
+/// without that option.
+const WITH_PIPEFAIL: &str = r#"
+(set -o pipefail) 2>/dev/null && exec sh -o pipefail -c "$1"
+command -v bash >/dev/null && exec bash -o pipefail -O xpg_echo -c "$1"
+echo 'the command has a pipe, but sh lacks pipefail, so a failed stage would go unnoticed: install bash' >&2
+exit 2"#;
+
+/// Returns the command that runs `line` in a shell, without input. It fails if any stage of a pipe fails.
 pub(crate) fn command(line: &str) -> Command {
     let mut command = Command::new("sh");
-    command.arg("-c").arg(line).stdin(Stdio::null());
+    command.arg("-c");
+    if line.replace("||", "").contains('|') {
+        command.args([WITH_PIPEFAIL, "sh"]);
+    }
+    command.arg(line).stdin(Stdio::null());
     command
 }
 
@@ -95,6 +107,26 @@ mod tests {
         let mut rest = String::new();
         timeout(PATIENCE, reader.read_to_string(&mut rest)).await.expect("all processes end").unwrap();
         rest
+    }
+
+    /// The status of a pipe was that of its last stage, so the output of a failed export counted as complete.
+    #[tokio::test]
+    async fn a_failed_stage_fails_the_pipe() {
+        let failed = command("(echo half; exit 7) | cat").output().await.unwrap();
+        assert_eq!(failed.status.code(), Some(7));
+        let passed = command(r#"printf '%s\n' "it's" | cat"#).output().await.unwrap();
+        assert_eq!((passed.status.code(), &passed.stdout[..]), (Some(0), &b"it's\n"[..]));
+    }
+
+    #[tokio::test]
+    async fn a_pipe_never_runs_unchecked_without_bash() {
+        let folder = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink("/bin/sh", folder.path().join("sh")).unwrap();
+        let run = |line| command(line).env("PATH", folder.path()).output();
+        let piped = run("(exit 7) | :").await.unwrap();
+        let is_refused = String::from_utf8_lossy(&piped.stderr).contains("install bash");
+        assert_eq!(piped.status.code(), Some(if is_refused { 2 } else { 7 }));
+        assert!(run("false || true").await.unwrap().status.success());
     }
 
     mod busy {
