@@ -76,10 +76,10 @@ fn what_may_be_a_record_or_a_header_is_refused() {
 #[test]
 fn an_entry_without_the_path_gets_a_note() {
     for (content, path, note) in [
-        ("[{'in':[{'id':1}]},\n{'error':'busy'}]", "*.in", "1.json:2: entry number 2 has no records"),
+        ("[{'n':1,'in':[{'id':1}]},\n{'n':2}]", "*.in", "1.json:2: entry number 2 has no records"),
         ("[null,{'in':[{'id':1}]},'busy',{'in':null}]", "*.in", "entry number 1 and 2 more have"),
         ("{'a':{'x':{'in':[{'n':1}]}},'b':{'x':{}}}", "*.x.in", "the entry \"b\" has"),
-        ("[{'a':[{'in':[{'id':1}]}]},{'b':1}]", "*.a.*.in", "entry number 2 has"),
+        ("[{'b':0,'a':[{'in':[{'id':1}]}]},{'b':1}]", "*.a.*.in", "entry number 2 has"),
         ("[{'a':[{'in':[{'id':1}]},{},{}]}]", "*.a.*.in", "entry number 2 and 1 more"),
     ] {
         json(content, &format!("--records={path}")).1.fails(0, &[note]);
@@ -177,6 +177,22 @@ fn a_bare_parent_field_never_moves_to_another_level() {
     again(&pasted(&refused, "write ")[0]).succeeds();
     assert_eq!(records(&sandbox), "{'of':9,'id':1}");
     reads("{'n':9,'in':{'x':[{}]}}", "--records=in.* --parent-field=n", "{'id':'x','n':9}");
+}
+
+/// A page with an error gave only a warning, and its records were removed from the dataset.
+#[test]
+fn a_page_without_records_is_refused_if_only_it_has_some_member() {
+    let page = "{'n':1,'in':[{'id':1}]}";
+    for failed in ["{'error':'busy'}", "{'n':2,'in':[],'error':{'code':429}}", "{'in':null,'error':1}"] {
+        for content in [format!("[{page},\n{failed}]"), format!("[\n{failed},{page}]")] {
+            json(&content, "--records=*.in").1.fails(3, &["1.json:2", r#"the member "error""#, "--all-rows"]);
+            assert_eq!(records(&json(&content, "--records=*.in --all-rows").0), "{'id':1}");
+        }
+    }
+    json(&format!("{page}\n{{'in':[],'error':1}}"), "--records=in").1.fails(3, &["1.json:2", "error"]);
+    for empty in ["{'n':2}", "{'n':2,'in':[]}", "{'in':[],'error':null}"] {
+        assert_eq!(records(&json(&format!("[{page},{empty}]"), "--records=*.in").0), "{'id':1}");
+    }
 }
 
 #[test]

@@ -5,6 +5,7 @@
 mod findings;
 mod omitted_entries;
 mod outline;
+mod pages;
 mod parents;
 mod reader;
 mod row_names;

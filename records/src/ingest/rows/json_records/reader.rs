@@ -103,6 +103,7 @@ impl<'a> RecordReader<'a> {
             }
             self.rows.pass_beside(&mut self.walker)?;
         }
+        self.walker.refuse_failed_page()?;
         if let Some(note) = self.walker.note_on_gaps() {
             self.source.table().findings.note("gaps", note);
         }

@@ -1,7 +1,8 @@
 //! Follows the path of the records through the documents of a source.
 
-use hollowcast::advice::Message;
+use hollowcast::advice::{Advice, Message};
 
+use super::pages::{Beside, Pages};
 use super::scanner::{Container, Scanner};
 use crate::ingest::bytes::{BytesRead, Fault, InputError, shown};
 use crate::ingest::rows::Source;
@@ -35,6 +36,7 @@ pub(super) struct Walker<'a> {
     gaps: u64,
     /// The line and the name of the first one.
     first_gap: Option<(u64, String)>,
+    pages: Pages,
 }
 
 /// A container above the records.
@@ -46,6 +48,9 @@ pub(super) struct Level<'a> {
     rest: &'a str,
     /// The name of the current member as it is written, if a wildcard has matched it.
     group: Option<Vec<u8>>,
+    /// The members so far that the path does not lead through.
+    beside: Vec<Beside>,
+    has_records: bool,
 }
 
 impl<'a> Walker<'a> {
@@ -67,6 +72,7 @@ impl<'a> Walker<'a> {
             unfinished: None,
             gaps: 0,
             first_gap: None,
+            pages: Pages::default(),
         })
     }
 
@@ -76,13 +82,13 @@ impl<'a> Walker<'a> {
             if let Some(records) = &mut self.records
                 && self.scanner.next_in(records)?
             {
-                return Ok(Some(Stop::Record));
+                return Ok(Some(self.at_record()));
             }
             self.records = None;
             self.count_gap();
             let rest = if let Some(Level { container, rest, group, .. }) = self.above.last_mut() {
                 if !self.scanner.next_in(container)? {
-                    self.above.pop();
+                    self.leave_level();
                     continue;
                 }
                 let any = below_wildcard(rest);
@@ -92,7 +98,7 @@ impl<'a> Walker<'a> {
                     self.scanner.peek()?;
                     self.unfinished = Some(self.scanner.line);
                 }
-                let Some(rest) = rest else { return Ok(Some(Stop::Beside)) };
+                let Some(rest) = rest else { return self.at_beside().map(Some) };
                 rest
             } else if !self.is_found && !self.is_empty_page() {
                 return Err(self.wrong_path("none"));
@@ -108,7 +114,7 @@ impl<'a> Walker<'a> {
             }
             if has_wildcard && rest.is_empty() && !matches!(self.scanner.peek()?, Some(b'[' | b'n')) {
                 (self.is_found, self.unfinished) = (true, None);
-                return Ok(Some(Stop::Record));
+                return Ok(Some(self.at_record()));
             }
             match self.scanner.enter()? {
                 Some(_) if rest.is_empty() && self.is_found && !has_wildcard => {
@@ -124,11 +130,59 @@ impl<'a> Walker<'a> {
                         self.earlier_gaps.get_or_insert(self.gaps);
                     }
                     self.levels += 1;
-                    self.above.push(Level { container, number: self.levels, rest, group: None });
+                    let (number, beside) = (self.levels, Vec::new());
+                    self.above.push(Level {
+                        container,
+                        number,
+                        rest,
+                        group: None,
+                        beside,
+                        has_records: false,
+                    });
                 }
                 None => self.scanner.pass_value(None)?,
             }
         }
+    }
+
+    fn at_record(&mut self) -> Stop {
+        if let Some(level) = self.above.last_mut() {
+            level.has_records = true;
+        }
+        Stop::Record
+    }
+
+    fn at_beside(&mut self) -> Result<Stop, InputError> {
+        if let Some(level) = self.above.last_mut().filter(|level| level.container.is_object) {
+            let (name, is_null) =
+                (self.scanner.name_in(&level.container), self.scanner.peek()? == Some(b'n'));
+            level.beside.push(Beside { name, line: self.scanner.line, is_null });
+        }
+        Ok(Stop::Beside)
+    }
+
+    fn leave_level(&mut self) {
+        let Some(Level { beside, has_records, .. }) = self.above.pop() else { return };
+        if let Some(outer) = self.above.last_mut() {
+            outer.has_records |= has_records;
+        }
+        let mut groups = self.above.iter().filter_map(|level| level.group.as_deref());
+        if has_records || !groups.any(|name| self.scanner.source.omits(&decoded(name))) {
+            self.pages.add(self.above.len(), beside, has_records);
+        }
+    }
+
+    /// Refuses a source in which a page has failed. The walker must be at its end.
+    pub(super) fn refuse_failed_page(&self) -> Result<(), InputError> {
+        let source = self.scanner.source;
+        let Some((line, name)) = self.pages.failure().filter(|_| !source.table().options.all_rows) else {
+            return Ok(());
+        };
+        let found =
+            format!("a page with no records and the member {}, which the other pages lack", shown(name));
+        let error = source.error(line, Fault::value(format!("records at the path {:?}", self.path), found));
+        Err(error
+            .advising(Message::new("fetch the page again; if it is meant to be empty, ") + Advice::AllRows))
     }
 
     /// Returns the name of the member that is the current record, or that holds its group, as it is written.
@@ -149,7 +203,7 @@ impl<'a> Walker<'a> {
         self.above.iter().rposition(|level| level.container.is_object && level.group.is_none())
     }
 
-    /// Names the entries that gave no records, such as a page that holds an error.
+    /// Names the entries that lack the rest of the path.
     pub(super) fn note_on_gaps(&self) -> Option<Message> {
         let (line, entry) = self.first_gap.as_ref()?;
         let subject = match self.gaps {
@@ -157,7 +211,7 @@ impl<'a> Walker<'a> {
             gaps => format!("{entry} and {} more have", gaps - 1),
         };
         Some(Message::new(format!(
-            "{}:{line}: {subject} no records at the path {:?}; check that the source is complete",
+            "{}:{line}: {subject} no records at the path {:?}",
             self.scanner.source.name(),
             self.path
         )))
