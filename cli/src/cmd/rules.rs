@@ -92,6 +92,12 @@ impl RulesVerb {
         warn_if_stopped(&dataset).await;
         let newest = chain.readable(chain.entry().latest).await.into_values().next();
         let adds = !self.remove && !given.is_empty();
+        let is_unchecked = newest.as_ref().is_some_and(|newest| is_fed_unchecked(&newest.tags));
+        if adds && is_unchecked && !self.dry_run {
+            let problem = "a key-value store feeds this dataset, and its feed cannot refuse writes that the store has \
+                           acknowledged: validate them in the application, or check the newest version with --dry-run";
+            return Err(Error::new(ErrorKind::Conflict, problem).into());
+        }
         let mut schema = None;
         if adds && newest.is_some() {
             schema = newest_schema(&dataset, &chain, common).await?;
@@ -123,10 +129,8 @@ impl RulesVerb {
         let schema = schema_for(&stored, schema, newest_schema(&dataset, &chain, common)).await;
         let Some(newest) = newest.filter(|_| !stored.is_empty()) else { return Ok(exit::DONE) };
         self.warn_of_limits(&LimitReview::of(&stored, &newest.types, schema.as_deref()), common);
-        if is_fed_unchecked(&newest.tags) {
-            message(
-                "warning: a key-value store feeds this dataset, and its feed does not check stored rules",
-            );
+        if is_unchecked {
+            message("these rules do not apply while a key-value store feeds this dataset");
         }
         if adds {
             warn_if_broken(

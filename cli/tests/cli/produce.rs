@@ -108,6 +108,19 @@ fn a_fed_dataset_is_refused_without_a_claim() {
     assert_eq!((service.ends(), sandbox.run("log", &[]).stdout), (Some(5), log));
 }
 
+/// The rules were stored with a warning, although nothing would enforce them.
+#[test]
+fn rules_are_refused_while_a_key_value_store_feeds_the_dataset() {
+    let sandbox = Sandbox::new();
+    sandbox
+        .publish("airports.csv", "icao\nEDDF\n", &["--type=Airport", "--key=icao", "--tag=kv.position=1"])
+        .succeeds();
+    sandbox.run("rules", &["--min-count=1"]).fails(5, &["a key-value store feeds this dataset", "--dry-run"]);
+    assert!(!sandbox.run("rules", &[]).stdout.contains("min-count"));
+    sandbox.run("rules", &["--min-count=1", "--dry-run"]).succeeds();
+    sandbox.run("rules", &["--clear"]).succeeds();
+}
+
 mod busy {
     use super::*;
 
