@@ -37,6 +37,12 @@ impl ForeignFile {
     pub fn bytes(&self) -> u64 {
         self.0.size
     }
+
+    /// The time of the last write, in milliseconds since 1970.
+    #[must_use]
+    pub fn modified_ms(&self) -> i64 {
+        self.0.last_modified.timestamp_millis()
+    }
 }
 
 impl ForeignFiles {

@@ -124,6 +124,34 @@ fn rules_are_refused_while_a_key_value_store_feeds_the_dataset() {
 mod busy {
     use super::*;
 
+    /// A standby published whatever it found, so a failover could bring back outdated records.
+    #[test]
+    fn an_instance_that_takes_over_skips_older_files() {
+        let sandbox = Sandbox::new();
+        let write = |name: &str, rate: u32, seconds: u64| {
+            let path = sandbox.file("unfinished", format!("id,rate\na,{rate}\n"));
+            let time = std::time::UNIX_EPOCH + std::time::Duration::from_secs(seconds);
+            fs::File::options().write(true).open(&path).unwrap().set_modified(time).unwrap();
+            let target = sandbox.folder().join(name);
+            fs::rename(path, &target).unwrap();
+            format!("files = [{:?}]\ntype = 'Rate'\nkey = ['id']", target.display().to_string())
+        };
+        let primary = start(&sandbox, "primary", &write("primary.csv", 19, 7200));
+        primary.logs("published version 1");
+        // This is a sample of the stored tag.
+        assert_eq!(sandbox.run("versions", &["--json"]).json()[0]["tags"]["source.modified_ms"], "7200000");
+        let standby = start(&sandbox, "standby", &write("standby.csv", 16, 3600));
+        primary.terminate();
+        standby.logs("the files are 1h older than those of version 1");
+        assert!(sandbox.run("get", &["a"]).stdout.contains("19"));
+
+        write("standby.csv", 20, 7201);
+        standby.logs("published version 2");
+        // The active instance publishes a file that is put back.
+        write("standby.csv", 16, 3600);
+        standby.logs("published version 3");
+    }
+
     #[test]
     fn files_are_published_when_they_change_and_refused_if_half_is_missing() {
         let sandbox = Sandbox::new();

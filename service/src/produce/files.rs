@@ -67,6 +67,11 @@ impl FileSource {
         self.on_change
     }
 
+    /// Returns the latest modification time of the files that were opened last.
+    pub(super) fn modified_ms(&self) -> Option<i64> {
+        self.taken.as_ref()?.as_ref().ok()?.modified_ms()
+    }
+
     /// Opens the same files again after `pause`, or earlier if they change.
     pub(super) fn retry_in(&mut self, pause: Duration) {
         (self.due, self.is_failing) = (Instant::now() + pause, true);

@@ -12,6 +12,7 @@ mod command;
 mod configuration;
 mod ending;
 mod files;
+mod older_files;
 mod privacy;
 mod publisher;
 mod rollouts;
@@ -48,6 +49,7 @@ pub use configuration::{ChecksConfiguration, ProducerConfiguration};
 use ending::Shutdown;
 pub use hollowcast_runtime::http::MonitoringConfiguration;
 pub use hollowcast_runtime::producing::{Outage, ProducerMetrics, RetentionConfiguration, retention};
+use older_files::OlderFiles;
 use source::Source;
 use turn::Turn;
 
@@ -63,6 +65,7 @@ pub struct ProducerService {
     metrics: Arc<ProducerMetrics>,
     readiness: Arc<Readiness>,
     condition: watch::Sender<Condition>,
+    older_files: OlderFiles,
 }
 
 /// Runs the producer service until the process is told to end.
@@ -104,7 +107,9 @@ impl ProducerService {
         let publisher = publisher::configured(&configuration);
         let readiness = Arc::new(Readiness::new(&dataset));
         let condition = watch::Sender::new(Condition::Unknown);
-        let service = Self { configuration, dataset, publisher, bus, metrics, readiness, condition };
+        let older_files = OlderFiles::default();
+        let service =
+            Self { configuration, dataset, publisher, bus, metrics, readiness, condition, older_files };
         service.stand_by()?;
         Ok(service)
     }
@@ -203,6 +208,7 @@ impl ProducerService {
             .writer(writer())
             .snapshot_every(self.configuration.snapshot_every.unwrap_or(DEFAULT_SNAPSHOT_EVERY))
             .background_snapshots(true)
+            .validator(self.older_files.clone())
             .listener(Arc::clone(&self.metrics) as _);
         if let Some(bus) = &self.bus {
             producer = producer.bus(bus);
@@ -233,6 +239,7 @@ impl ProducerService {
         self.readiness.has_taken_over();
         self.metrics.begins_turn(&producer);
         source.begin_turn();
+        self.older_files.set_in_step(false);
         let _retention = retention::begin(&self.dataset, &self.configuration.retention, &self.metrics);
         let _renewal = renewal::begin(&self.dataset);
         let mut turn = Turn::new(self, producer, source, shutdown);

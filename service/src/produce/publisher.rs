@@ -10,6 +10,7 @@ use hollowcast_runtime::log::log_message;
 
 use super::configuration::SourceConfiguration;
 use super::ending::Shutdown;
+use super::older_files::OlderFiles;
 use super::privacy::Privacy;
 use super::source::SourceInput;
 use super::wording::settings;
@@ -84,7 +85,8 @@ impl<'s> SourcePublisher<'s> {
             Err(error) => return Err(self.unprepared(Demand::name_in(error, &dataset).await)),
         };
         let message = if self.message.is_empty() { input.name } else { self.message.to_owned() };
-        let options = CycleOptions { message, ..CycleOptions::default() };
+        let options =
+            CycleOptions { message, tags: OlderFiles::tags(input.modified_ms), ..CycleOptions::default() };
         tokio::select! {
             outcome = records.publish(producer, options, &()) => outcome.map_err(|error| self.unpublished(error)),
             () = self.shutdown.urgent() => Err(Failure::Over),

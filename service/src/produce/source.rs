@@ -30,6 +30,8 @@ pub(super) struct SourceInput {
     pub(super) files: Input,
     /// The names of the files, for the message of the version.
     pub(super) name: String,
+    /// The latest modification time of the files; none for the output of a command.
+    pub(super) modified_ms: Option<i64>,
 }
 
 impl Source {
@@ -57,16 +59,16 @@ impl Source {
 
     /// Waits until there is something new to publish, and opens it.
     pub(super) async fn next(&mut self) -> Result<SourceInput> {
-        let (sources, name) = match &mut self.kind {
-            Kind::Files(files) => files.next().await?,
-            Kind::Command(command) => command.next().await?,
+        let ((sources, name), modified_ms) = match &mut self.kind {
+            Kind::Files(files) => (files.next().await?, files.modified_ms()),
+            Kind::Command(command) => (command.next().await?, None),
         };
         let stoppable = |source: Typed<ingest::Source>| Typed {
             type_name: source.type_name,
             value: source.value.with_options(&self.options).stopped_by(Arc::clone(&self.stops_reading)),
         };
         let sources = sources.into_iter().map(stoppable).collect();
-        Ok(SourceInput { files: Input { sources, deletes: Vec::new() }, name })
+        Ok(SourceInput { files: Input { sources, deletes: Vec::new() }, name, modified_ms })
     }
 
     /// Makes the source ready again after `pause`, because the last input could not be published.

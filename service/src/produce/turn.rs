@@ -79,6 +79,7 @@ impl<'s> Turn<'s> {
             match result {
                 Ok(outcome) => {
                     outage.ends();
+                    self.service.older_files.set_in_step(true);
                     self.service.readiness.followed(None);
                     with_version(outcome.version().0, || {
                         tracing::info!("{}", described(&outcome));

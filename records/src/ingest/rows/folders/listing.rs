@@ -85,6 +85,19 @@ impl Listing {
         self.files.iter().map(|file| name_of(&file.path).into_owned()).collect()
     }
 
+    /// Returns the latest modification time of the files, in milliseconds since 1970.
+    #[must_use]
+    pub fn modified_ms(&self) -> Option<i64> {
+        let times = self.files.iter().filter_map(|file| match &file.entry {
+            Entry::File { modified: (seconds, nanos), .. } => {
+                Some(seconds.saturating_mul(1000).saturating_add(nanos / 1_000_000))
+            }
+            Entry::Object(object) => Some(object.modified_ms()),
+            _ => None,
+        });
+        times.max()
+    }
+
     /// Opens the files, with the columns that their paths state. Those in buckets are downloaded. Blocks.
     ///
     /// A publication of these sources fails if the listing has changed by the time that all of them are read.
