@@ -16,7 +16,8 @@ pub struct KafkaConfiguration {
     pub(super) format: MessageFormat,
     #[serde(default)]
     pub(super) key_format: KeyFormat,
-    pub(super) envelope: Envelope,
+    #[serde(deserialize_with = "optional")]
+    pub(super) envelope: Option<Envelope>,
     #[serde(deserialize_with = "optional")]
     pub(super) registry: Option<String>,
     #[serde(default)]

@@ -14,6 +14,7 @@ use xxhash_rust::xxh3::xxh3_128;
 use super::avro::AvroSchema;
 use super::configuration::{Envelope, KeyFormat};
 use super::conversion::{convert, convert_row, mentions_unavailable};
+use super::debezium;
 use super::formats::{Formats, Payload, Subject, after_prefix, integer, is_json};
 use super::key::{self, KeyPart};
 use super::kind::{Field, Kind};
@@ -67,7 +68,9 @@ impl<'s> Decoder<'s> {
         let has_framing = self.setup.registry.is_some() || self.setup.protobuf.is_some();
         let value_header = has_framing.then(|| last_header(received, "__value_schema_id")).flatten();
         let body = match received.payload() {
-            Some(bytes) => self.value(&mut message, value_header, bytes),
+            Some(bytes) => {
+                self.value(&mut message, value_header, bytes).and_then(|body| self.unmarked(&message, body))
+            }
             None => Ok(Body::Deletion),
         };
         let key = match received.key() {
@@ -96,6 +99,23 @@ impl<'s> Decoder<'s> {
             None => !xxh3_128(message.place(self.setup).as_bytes()),
         };
         Ok(message)
+    }
+
+    /// Turns a row that is marked as deleted into a deletion, and stops at an envelope that nobody has asked for.
+    fn unmarked(&mut self, message: &Message, body: Body) -> Result<Body, Failure> {
+        let (Body::Record { json, .. }, Envelope::None) = (&body, self.setup.envelope) else {
+            return Ok(body);
+        };
+        // Invalid JSON is reported when its record is read.
+        let json = str::from_utf8(json).unwrap_or_default();
+        if self.setup.refuses_envelopes && debezium::is_envelope(json, &mut self.parser) {
+            return Err(Failure::Stop(refusal(format!(
+                "{}: the message looks like Debezium's envelope: to publish its row, set kafka.envelope = \"debezium\"; \
+                 to publish the whole event, set kafka.envelope = \"none\"",
+                message.place(self.setup)
+            ))));
+        }
+        Ok(if debezium::is_deleted(json, &mut self.parser) { Body::Deletion } else { body })
     }
 
     /// Returns a key as JSON, or `None` for one that can only be plain text.

@@ -18,7 +18,6 @@ use rayon::prelude::*;
 
 use super::backlog::Backlog;
 use super::columns;
-use super::configuration::Envelope;
 use super::evolution::{Arrivals, Evolution};
 use super::fitting::Fitting;
 use super::journal::{Span, Window};
@@ -151,15 +150,6 @@ impl Draft {
             self.evolution.accept(&topic.type_name, &inference.schema, &inference.new_columns);
             for column in &inference.new_columns {
                 tracing::info!("new member {column:?} of {} becomes a field", topic.type_name);
-            }
-            let is_new = self.schema.find_type(&topic.type_name).is_none();
-            if is_new && setup.envelope == Envelope::None && is_envelope(&inference.schema, &topic.type_name)
-            {
-                tracing::warn!(
-                    "the records of {} look like Debezium's envelopes: to get their rows, set kafka.envelope = \"debezium\", \
-                     and source.replace_version to the newest version",
-                    topic.type_name
-                );
             }
             // Without a schema, only all messages together show that a column is gone.
             if self.is_replay {
@@ -337,12 +327,6 @@ fn adds_container(Inference { schema, new_columns, .. }: &Inference, type_name: 
         && columns::all(schema, type_name).iter().any(|(column, value_type)| {
             new_columns.contains(column) && matches!(value_type, Some(Type::List(_) | Type::Struct(_)))
         })
-}
-
-fn is_envelope(schema: &Schema, type_name: &str) -> bool {
-    let Some(index) = schema.find_type(type_name) else { return false };
-    let fields = &schema.structure(schema.record_type(index).structure).fields;
-    ["op", "after"].iter().all(|name| fields.iter().any(|field| field.shown_name() == *name))
 }
 
 enum Change {

@@ -1,6 +1,6 @@
-//! Finds the signs that Debezium or Kafka Connect loses data, in a sample of the messages.
+//! Finds the signs that Debezium or Kafka Connect loses data, in the messages that `--check` reads.
 //!
-//! It also passes on the warnings about unknown fields and other types of Protobuf, which the decoder finds.
+//! A correct connector can show the same signs, and the messages are published as they are. So only `--check` names them.
 
 use std::sync::Arc;
 
@@ -15,10 +15,6 @@ use super::kind::Field;
 use super::message::{Body, Message, member, parse};
 use super::setup::Setup;
 
-/// The sample of a topic has its first records, and some of each later reading.
-const FIRST_RECORDS: usize = 1000;
-const RECORDS_PER_READING: usize = 8;
-
 pub(super) struct Hazards {
     setup: Arc<Setup>,
     topics: Vec<Signs>,
@@ -27,61 +23,42 @@ pub(super) struct Hazards {
 /// What the sample of a topic has shown.
 #[derive(Clone, Default)]
 struct Signs {
-    /// The number of records that may still be examined.
-    credit: usize,
     /// Whether a column with a default was null, which proves that the converter keeps nulls.
     keeps_nulls: bool,
     /// An optional column that had its default.
     defaulted: Option<String>,
     /// A decimal column whose scale only `source.columns` states.
     unscaled: Option<String>,
-    marks_deletions: bool,
-    /// For each kind of warning, whether it was given.
-    warned: [bool; 3],
 }
 
 impl Hazards {
     pub(super) fn new(setup: &Arc<Setup>) -> Self {
-        let topics = vec![Signs { credit: FIRST_RECORDS, ..Signs::default() }; setup.topics.len()];
+        let topics = vec![Signs::default(); setup.topics.len()];
         Self { setup: Arc::clone(setup), topics }
     }
 
-    /// Returns the warnings to which these messages lead. Each is returned only once.
-    pub(super) fn find(&mut self, messages: &[Message]) -> Vec<String> {
+    pub(super) fn examine(&mut self, messages: &[Message]) {
         let mut parser = JsonParser::default();
         for message in messages {
-            let signs = &mut self.topics[message.topic];
-            if let (1.., Body::Record { json, .. }) = (signs.credit, &message.body) {
-                signs.credit -= 1;
-                if let Ok(row) = parse(&mut parser, json) {
-                    signs.examine(&self.setup, message, row.members());
-                }
+            if let Body::Record { json, .. } = &message.body
+                && let Ok(row) = parse(&mut parser, json)
+            {
+                self.topics[message.topic].examine(&self.setup, message, row.members());
             }
         }
-        let mut warnings = Vec::new();
-        for (signs, topic) in self.topics.iter_mut().zip(&self.setup.topics) {
-            signs.credit = signs.credit.max(RECORDS_PER_READING);
-            for (warning, warned) in signs.warnings().into_iter().zip(&mut signs.warned) {
-                if let Some(warning) = warning.filter(|_| !std::mem::replace(warned, true)) {
-                    warnings.push(format!("topic {}: {}", topic.name, escaped(&warning)));
-                }
-            }
-        }
-        if let Some(protobuf) = &self.setup.protobuf {
-            for (at, topic) in self.setup.topics.iter().enumerate() {
-                let unknown = protobuf.take_warnings(at).into_iter();
-                warnings
-                    .extend(unknown.map(|warning| format!("topic {}: {}", topic.name, escaped(&warning))));
-            }
-        }
-        warnings
+    }
+
+    pub(super) fn warnings(&self) -> impl Iterator<Item = String> {
+        self.topics.iter().zip(&self.setup.topics).flat_map(|(signs, topic)| {
+            let warnings = signs.warnings().into_iter().flatten();
+            warnings.map(|warning| format!("topic {}: {}", topic.name, escaped(&warning)))
+        })
     }
 }
 
 impl Signs {
     fn examine(&mut self, setup: &Setup, message: &Message, row: Members<'_>) {
         let has_envelope = setup.envelope == Envelope::Debezium;
-        self.marks_deletions |= !has_envelope && member(row, "__deleted").is_some();
         let Some(kind) = &message.kinds[1] else {
             // Base64 has become a number by now. A decimal that was sent as text still is one.
             let unscaled = setup.topics[message.topic].labels.iter().find(|(column, label)| {
@@ -108,7 +85,7 @@ impl Signs {
         }
     }
 
-    fn warnings(&self) -> [Option<String>; 3] {
+    fn warnings(&self) -> [Option<String>; 2] {
         let defaulted = self.defaulted.as_ref().filter(|_| !self.keeps_nulls).map(|column| {
             format!(
                 "column {column} has its default, which Kafka Connect also writes in place of NULL: \
@@ -121,12 +98,7 @@ impl Signs {
                  set value.converter.schemas.enable=true or decimal.handling.mode=string for the connector"
             )
         });
-        let marked = self.marks_deletions.then(|| {
-            "the rows have the field __deleted, but only a tombstone deletes a record: \
-             set delete.tombstone.handling.mode=tombstone for ExtractNewRecordState"
-                .to_owned()
-        });
-        [defaulted, unscaled, marked]
+        [defaulted, unscaled]
     }
 }
 

@@ -10,6 +10,7 @@ mod cluster;
 mod columns;
 mod configuration;
 mod conversion;
+mod debezium;
 mod decoder;
 mod draft;
 mod evolution;

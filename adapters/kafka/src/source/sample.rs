@@ -33,11 +33,13 @@ pub(super) async fn try_last(setup: &Arc<Setup>, mut starts: Position, ends: &Po
     loop {
         let reading = readings.try_next().await?.context("the reader has ended")?;
         reading.messages.iter().try_for_each(|message| backlog.push(message))?;
-        hazards.find(&reading.messages).iter().for_each(|warning| lines += &format!("warning: {warning}\n"));
+        hazards.examine(&reading.messages);
         if reading.has_caught_up || begun.elapsed() > PATIENCE {
             break;
         }
     }
+    let unknown = setup.protobuf.iter().flat_map(|protobuf| protobuf.take_warnings(&setup.topics));
+    hazards.warnings().chain(unknown).for_each(|warning| lines += &format!("warning: {warning}\n"));
     let (mut parser, mut window) = (JsonParser::default(), Window::default());
     for spans in backlog.finish() {
         let (mut has_record, mut first_fault) = (false, None);

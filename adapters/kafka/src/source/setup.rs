@@ -29,6 +29,8 @@ pub(super) struct Setup {
     pub(super) protobuf: Option<Protobuf>,
     pub(super) key_format: KeyFormat,
     pub(super) envelope: Envelope,
+    /// Whether `kafka.envelope` is not stated, so that an envelope is probably not meant to be a record.
+    pub(super) refuses_envelopes: bool,
     pub(super) allow_missing: AllowMissing,
     pub(super) fill: FillSetting,
     pub(super) skips: bool,
@@ -109,7 +111,8 @@ impl Setup {
             topics,
             registry,
             key_format: kafka.key_format,
-            envelope: kafka.envelope,
+            envelope: kafka.envelope.unwrap_or(Envelope::None),
+            refuses_envelopes: kafka.envelope.is_none(),
             allow_missing: context.allowed_missing(),
             fill: FillSetting::new(context.fill.clone()),
             skips: kafka.invalid == InvalidMessages::Skip,

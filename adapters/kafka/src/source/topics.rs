@@ -1,6 +1,6 @@
 //! The topics as the source of a feed.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -17,7 +17,6 @@ use tokio::task::{block_in_place, spawn_blocking};
 
 use super::backlog::Backlog;
 use super::draft::{Draft, Page, Sink};
-use super::hazards::Hazards;
 use super::message::Message;
 use super::metrics::TopicMetrics;
 use super::position::{CLUSTER_TAG, Position, offsets_of};
@@ -46,7 +45,6 @@ pub(super) struct TopicSource {
     trails: Vec<Trail>,
     /// The fields that the newest version does not fill.
     unfilled: FieldsByType,
-    hazards: Arc<Mutex<Hazards>>,
     /// What each version states about the message types of Protobuf; empty for other formats.
     protobuf_tags: Tags,
 }
@@ -57,7 +55,6 @@ impl TopicSource {
         Self {
             metrics: TopicMetrics::of_topics(&context.metrics, context.dataset.name(), topics).into(),
             trails: vec![Trail::default(); setup.topics.len()],
-            hazards: Arc::new(Mutex::new(Hazards::new(&setup))),
             setup,
             context,
             copy_every,
@@ -110,11 +107,11 @@ impl TopicSource {
     }
 
     fn read(&self, after: Option<Position>) -> BoxStream<'static, Result<Reading>> {
-        let (metrics, hazards) = (Arc::clone(&self.metrics), Arc::clone(&self.hazards));
+        let (metrics, setup) = (Arc::clone(&self.metrics), Arc::clone(&self.setup));
         let count = move |reading: &Reading| {
             reading.messages.iter().for_each(|message| metrics[message.topic].read.inc());
-            let warnings = hazards.lock().unwrap_or_else(PoisonError::into_inner).find(&reading.messages);
-            warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+            let unknown = setup.protobuf.iter().flat_map(|protobuf| protobuf.take_warnings(&setup.topics));
+            unknown.for_each(|warning| tracing::warn!("{warning}"));
         };
         reader::read(&self.setup, after, self.retention).inspect_ok(count).boxed()
     }

@@ -203,7 +203,9 @@ pub(crate) fn a_forgotten_envelope_is_named_and_can_be_mended(site: &Site) -> Re
     let row = json!({"id": 1, "name": "tea"});
     topic.put(r#"{"id":1}"#, json!({"before": null, "after": row, "op": "c"}).to_string())?;
     service.start("")?;
-    service.logs("look like Debezium's envelopes")?;
+    service.logs("offset 0: the message looks like Debezium's envelope")?;
+    ensure!(service.records("Item").is_err(), "a version was published");
+    service.start("envelope = 'none'")?;
     service.reaches("Item", json!([{"id": 1, "after": row, "op": "c"}]))?;
     service.start(&format!("{DEBEZIUM}[source]\ncolumns = ['name=Text']\nreplace_version = 1"))?;
     service.reaches("Item", json!([row]))
@@ -248,4 +250,17 @@ pub(crate) fn unavailable_values_are_kept_until_compaction_removes_them(site: &S
     let mut second = hollowcast_kafka_trials::Service::new(&site.program, &[("Item", &topic)])?;
     second.start(DEBEZIUM)?;
     second.logs("give the table REPLICA IDENTITY FULL")
+}
+
+/// A row that `ExtractNewRecordState` had marked as deleted stayed in the dataset, with made-up values.
+pub(crate) fn a_row_that_is_marked_as_deleted_is_a_tombstone(site: &Site) -> Result<()> {
+    let (topic, mut service) = site.open(1, &[])?;
+    let row = |id: u32, mark: Value| json!({"id": id, "note": {"__deleted": true}, "__deleted": mark});
+    let put = |id: u32, mark: Value| topic.put(json!({"id": id}).to_string(), row(id, mark).to_string());
+    (1..=5).try_for_each(|id| put(id, "false".into()))?;
+    put(5, true.into())?;
+    service.start("")?;
+    service.reaches("Item", (1..=4).map(|id| row(id, "false".into())).collect())?;
+    put(4, "true".into())?;
+    service.reaches("Item", (1..=3).map(|id| row(id, "false".into())).collect())
 }

@@ -1,4 +1,4 @@
-//! Warnings of the service, and what `--check` finds in messages.
+//! What `--check` finds in messages.
 
 use anyhow::{Context, Result, ensure};
 use hollowcast_kafka_trials::{Service, Topic};
@@ -20,28 +20,22 @@ pub(crate) fn settings_that_lose_data_are_named(site: &Site) -> Result<()> {
     ]);
     let stock = |stock: Value| change(&fields, "c", json!({"id": 1, "sold": 0, "stock": stock}));
     let price = |price: &str| json!({"op": "c", "after": {"id": 1, "price": price}}).to_string();
-    let flat = |deleted: Value| json!({"id": 1, "__deleted": deleted}).to_string();
-    let plain = json!({"id": 1}).to_string();
     let columns = format!("{DEBEZIUM}[source]\ncolumns = ['price=decimal(9,2)']");
     // Settings, harmless messages, a harmful one, and the setting that the warning names.
     let cases = [
         (DEBEZIUM, vec![stock(json!(7))], stock(json!(5)), Some("replace.null.with.default=false")),
         (DEBEZIUM, vec![stock(Value::Null)], stock(json!(5)), None),
         (&columns, vec![price("19.99")], price("B88="), Some("schemas.enable=true")),
-        ("", vec![plain.clone()], flat(json!("true")), Some("delete.tombstone.handling.mode")),
-        ("", vec![plain], flat(json!(true)), Some("__deleted")),
     ];
     for (number, (settings, harmless, harmful, named)) in cases.into_iter().enumerate() {
         let topic = Topic::create(site.broker, &format!("{}{number}", site.name), 1, &[])?;
-        let mut service = Service::new(&site.program, &[("Item", &topic)])?;
+        let service = Service::new(&site.program, &[("Item", &topic)])?;
         harmless.iter().try_for_each(|value| topic.put(key(1), value))?;
-        service.start(settings)?;
-        service.logs("following the changes")?;
-        ensure!(!service.log().contains("WARN"), "{}", service.log());
+        ensure!(!check(&service, settings)?.contains("warning: "), "harmless messages give a warning");
         topic.put(key(1), harmful)?;
         let lines = check(&service, settings)?;
         match named {
-            Some(named) => service.logs(named).and_then(|()| contains(&lines, &["warning: ", named]))?,
+            Some(named) => contains(&lines, &["warning: ", named])?,
             None => ensure!(!lines.contains("warning: "), "{lines}"),
         }
     }

@@ -129,6 +129,7 @@ fn trials_on_one_broker() -> Result<()> {
         renames::a_fill_set_early_follows_keys_and_members,
         renames::a_fill_set_late_repairs_json_without_a_schema,
         debezium::unavailable_values_are_kept_without_an_envelope,
+        debezium::a_row_that_is_marked_as_deleted_is_a_tombstone,
         debezium::a_forgotten_envelope_is_named_and_can_be_mended,
         debezium::plain_avro_has_logical_types_references_and_guids,
         invalid::a_stored_refusal_quotes_no_omitted_column,

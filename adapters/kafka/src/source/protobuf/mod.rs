@@ -23,6 +23,7 @@ mod unknown_fields;
 use std::sync::Arc;
 
 use anyhow::Result;
+use hollowcast::advice::escaped;
 use hollowcast::internal::format::Tags;
 use hollowcast::{Error, ErrorKind, State};
 use hollowcast_records::ingest::json_lines::{MAX_LINE, Value};
@@ -32,7 +33,7 @@ use super::conversion::Storage;
 use super::formats::Payload;
 use super::kind::{Field, Kind};
 use super::message::push_name;
-use super::setup::Setup;
+use super::setup::{Setup, Topic};
 pub(super) use encoding::Encoding;
 use framing::Indexes;
 use numbers::Numbers;
@@ -107,9 +108,13 @@ impl Protobuf {
     }
 
     /// Returns a warning for each unknown field, and for another type, that a topic has shown since the last call.
-    pub(super) fn take_warnings(&self, topic: usize) -> Vec<String> {
-        let TopicTypes { unknown, other_type, .. } = &self.topics[topic];
-        other_type.take_warning(self.value_name(topic)).into_iter().chain(unknown.take_warnings()).collect()
+    pub(super) fn take_warnings(&self, topics: &[Topic]) -> Vec<String> {
+        let warnings = self.topics.iter().zip(topics).flat_map(|(types, topic)| {
+            let other_type = types.other_type.take_warning(types.value.message.full_name());
+            let warnings = other_type.into_iter().chain(types.unknown.take_warnings());
+            warnings.map(|warning| format!("topic {}: {}", topic.name, escaped(&warning)))
+        });
+        warnings.collect()
     }
 
     /// Returns the name of the message type of a topic's values.

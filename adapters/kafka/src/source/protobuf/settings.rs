@@ -22,7 +22,7 @@ impl Protobuf {
             return refuse_unused(kafka).map(|()| None);
         }
         ensure!(
-            kafka.envelope == Envelope::None,
+            kafka.envelope != Some(Envelope::Debezium),
             "kafka.envelope: Debezium's envelope is not supported with Protobuf; let the connector write JSON or Avro"
         );
         let path = &kafka.descriptor_set;
