@@ -61,6 +61,9 @@ pub(crate) struct RowFilter {
 #[derive(Debug, Deserialize)]
 pub(crate) struct Column {
     pub(crate) name: String,
+    /// Its number in the table, which stays if it is renamed.
+    #[serde(default, rename = "stamp")]
+    pub(crate) number: i16,
     /// The type and its modifier, as the stream states them.
     pub(crate) declared: (u32, i32),
     /// The type of the single values, within all domains and arrays.

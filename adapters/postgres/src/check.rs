@@ -4,6 +4,7 @@ use anyhow::{Context, Result, bail, ensure};
 use futures::FutureExt;
 use hollowcast::internal::cache::Memory;
 use hollowcast::internal::fleet::Demand;
+use hollowcast::internal::format::Tags;
 use hollowcast::internal::log::Tail;
 use hollowcast::schema::TypeFilter;
 use hollowcast::tools::{History, HistoryOptions};
@@ -108,7 +109,7 @@ async fn next_mapping(
         None => Ok(None),
     };
     let Some((newest, entry)) = safeguards.continued(newest, PostgresSource::NAME)?.zip(entry) else {
-        let mapping = Mapping::new(catalogue, &Schema::default(), context)?;
+        let mapping = Mapping::new(catalogue, (&Schema::default(), &Tags::new()), context)?;
         safeguards.with_references(mapping.schema.clone())?;
         return Ok(mapping);
     };

@@ -44,6 +44,7 @@ mod setbacks;
 mod slot;
 mod source;
 mod stream;
+mod switches;
 mod synchronous;
 mod text;
 mod transactions;

@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use hollowcast::internal::format::Tags;
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::unfilled::{FieldsByType, Loss, NextVersion, refused_losses};
 use hollowcast::internal::wire::RecordBuilder;
@@ -15,7 +16,7 @@ use hollowcast_runtime::feed::{SourceContext, TypeFills, fill_advice};
 use crate::catalogue::{Catalogue, Table};
 use crate::encoder::{Cell, Encoder};
 use crate::field_type::{FieldType, is_pointer};
-use crate::invalid;
+use crate::{invalid, switches};
 
 /// Lists the fields without a column, separated by commas. Stored versions may have only this list, and release 0.2.4
 /// reads it too.
@@ -27,6 +28,8 @@ pub(crate) struct Mapping {
     pub(crate) encoders: Vec<Encoder>,
     /// The fields whose columns are gone.
     pub(crate) lacking: FieldsByType,
+    /// The tags that say which columns fill the fields of `source.fill`.
+    pub(crate) fill_tags: Tags,
 }
 
 /// A table with the fields of its columns.
@@ -36,6 +39,7 @@ pub(crate) struct MappedTable<'t> {
     pub(crate) fields: Vec<MappedField>,
     /// The names of the key's fields.
     key: Vec<String>,
+    fill_tags: Tags,
 }
 
 /// A field that a column fills. With `source.fill`, a column can fill several fields, or none.
@@ -61,9 +65,10 @@ impl Mapping {
         catalogue: &Catalogue,
         context: &SourceContext,
     ) -> Result<Self> {
-        let none = Schema::default();
-        let stored = if context.replaces(parent) { &none } else { &**parent.schema() };
-        let mapping = Self::new(catalogue, stored, context)?;
+        let none = (Schema::default(), Tags::new());
+        let (stored, tags) =
+            if context.replaces(parent) { (&none.0, &none.1) } else { (&**parent.schema(), parent.tags()) };
+        let mapping = Self::new(catalogue, (stored, tags), context)?;
         let tagged = format!(",{},", parent.tags().get(MISSING_TAG).map_or("", String::as_str));
         let mut unfilled = unfilled.clone();
         for (type_name, fields) in &mapping.lacking.0 {
@@ -76,7 +81,7 @@ impl Mapping {
             return Ok(mapping);
         }
         let sentences = catalogue.tables.iter().filter_map(|table| {
-            let mapped = MappedTable::new(table, stored, context);
+            let mapped = MappedTable::new(table, (stored, tags), context).ok()?;
             let lost = losses.iter().filter(|loss| loss.type_name == mapped.type_name);
             let lost: Vec<_> = lost.map(|loss| loss.path.as_str()).collect();
             (!lost.is_empty()).then(|| {
@@ -95,9 +100,13 @@ impl Mapping {
     /// Maps the tables. Fields of the `stored` schema keep their places, and new columns follow them.
     ///
     /// A type with a changed field or key is declared anew. The feed decides whether that may be published.
-    pub(crate) fn new(catalogue: &Catalogue, stored: &Schema, context: &SourceContext) -> Result<Self> {
-        let tables: Vec<_> =
-            catalogue.tables.iter().map(|table| MappedTable::new(table, stored, context)).collect();
+    pub(crate) fn new(
+        catalogue: &Catalogue,
+        (stored, tags): (&Schema, &Tags),
+        context: &SourceContext,
+    ) -> Result<Self> {
+        let tables = catalogue.tables.iter().map(|table| MappedTable::new(table, (stored, tags), context));
+        let tables = tables.collect::<Result<Vec<_>>>()?;
         let (known, mut declaration) = (stored.to_declaration(), SchemaDeclaration::default());
         let members_of = |mapped: &MappedTable<'_>| {
             let kept = known.structs.iter().find(|known| known.name == mapped.type_name);
@@ -107,7 +116,7 @@ impl Mapping {
         check_names(&tables, &gone, context)?;
         check_fills(&tables, &gone, context)?;
         check_fills_without_type(&tables, stored, context)?;
-        tables.iter().for_each(MappedTable::warn_of_unused_columns);
+        tables.iter().for_each(MappedTable::log_unused_columns);
         let mut lacking = FieldsByType::default();
         for (mapped, gone) in tables.iter().zip(&gone) {
             for Gone { column, .. } in gone {
@@ -118,15 +127,17 @@ impl Mapping {
         }
         let mut schema = Schema::from_declaration(&declaration).map_err(invalid)?;
         tables.iter().zip(&gone).try_for_each(|(mapped, gone)| mapped.label(gone, &mut schema))?;
+        let fill_tags = tables.iter().flat_map(|mapped| mapped.fill_tags.clone()).collect();
         let encoders = tables.into_iter().map(|mapped| Encoder::new(&schema, mapped)).collect();
-        Ok(Self { schema, encoders, lacking })
+        Ok(Self { schema, encoders, lacking, fill_tags })
     }
 }
 
 impl<'t> MappedTable<'t> {
-    fn new(table: &'t Table, stored: &Schema, context: &SourceContext) -> Self {
+    fn new(table: &'t Table, (stored, tags): (&Schema, &Tags), context: &SourceContext) -> Result<Self> {
         let type_name = type_name(table);
-        let fills = TypeFills::new(&context.fill, &type_name, stored);
+        let mut fills = TypeFills::new(&context.fill, &type_name, stored);
+        let fill_tags = switches::continue_from(tags, table, &type_name, &mut fills)?;
         let columns: Vec<_> = table.columns.iter().map(|column| column.name.as_str()).collect();
         let key: Vec<_> =
             table.key().iter().map(|column| fills.key_field_of(column, &columns).to_owned()).collect();
@@ -134,6 +145,13 @@ impl<'t> MappedTable<'t> {
         for (column_index, column) in table.columns.iter().enumerate() {
             let mut names = fills.fields_of("", &column.name, &columns);
             if names.is_empty() && key.contains(&column.name) {
+                if fills.column_of("", &column.name, &columns) != Some(&column.name) {
+                    let name = &column.name;
+                    return Err(invalid(format!(
+                        "the key of {table} has a new column {name}, but a renamed column fills the field {name}; add \
+                         \"{type_name}=FIELD={name}\" to source.fill, with an unused name for FIELD"
+                    )));
+                }
                 names.push(&column.name);
             }
             for name in names.into_iter().map(str::to_owned) {
@@ -141,16 +159,16 @@ impl<'t> MappedTable<'t> {
                 fields.push(MappedField { name, column_index, kind });
             }
         }
-        Self { table, type_name, fields, key }
+        Ok(Self { table, type_name, fields, key, fill_tags })
     }
 
-    /// Warns of a column that `source.fill` leaves without a field. That is expected only during a migration.
-    fn warn_of_unused_columns(&self) {
+    /// Names each column that `source.fill` leaves without a field.
+    fn log_unused_columns(&self) {
         for (index, column) in self.table.columns.iter().enumerate() {
             if self.fields.iter().all(|field| field.column_index != index) {
-                tracing::warn!(
+                tracing::info!(
                     "the column {} of {} is not published, because its field in source.fill is filled by another \
-                     column; if both columns are to stay, remove that entry",
+                     column",
                     column.name,
                     self.table
                 );
@@ -249,7 +267,8 @@ impl<'t> MappedTable<'t> {
 /// Returns the schema and the record for a row of the first table, for the fuzz target. `catalogue` is JSON.
 pub fn encode_row(catalogue: &[u8], context: &SourceContext, row: &[&[u8]]) -> Result<(Schema, Vec<u64>)> {
     let catalogue = serde_json::from_slice(catalogue).map_err(invalid)?;
-    let Mapping { schema, encoders, .. } = Mapping::new(&catalogue, &Schema::default(), context)?;
+    let Mapping { schema, encoders, .. } =
+        Mapping::new(&catalogue, (&Schema::default(), &Tags::new()), context)?;
     let mut builder = RecordBuilder::new();
     encoders[0].encode(&mut builder, |at| Cell::Text(row[at]))?;
     Ok((schema, builder.words().to_vec()))

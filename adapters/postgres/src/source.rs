@@ -212,6 +212,7 @@ impl ChangeSource for PostgresSource {
             }
         };
         let (schema, catalogue) = (mapping.schema.clone(), Arc::clone(&tables.catalogue));
+        let fill_tags = mapping.fill_tags.clone();
         let missing = Some(Vec::from_iter(mapping.lacking.names()).join(","))
             .filter(|list| (1..=TAG_BYTES).contains(&list.len()));
         let tags = [
@@ -222,7 +223,10 @@ impl ChangeSource for PostgresSource {
         let tags = tags.into_iter().chain(missing.map(|list| (MISSING_TAG, list)));
         let is_last_known = *position != position.copied_at(position.lsn);
         let tags = tags.chain(is_last_known.then(|| (LAST_CHANGE_TAG, position.last.to_string())));
-        Ok(Description { schema, tags: tags.map(|(name, value)| (name.to_owned(), value)).collect() })
+        Ok(Description {
+            schema,
+            tags: tags.map(|(name, value)| (name.to_owned(), value)).chain(fill_tags).collect(),
+        })
     }
 
     fn set_unfilled_fields(&mut self, unfilled: FieldsByType) {

@@ -1,7 +1,8 @@
 //! Decides which fields the columns of a streaming source fill under `source.fill`.
 //!
 //! Unlike with files, a field keeps its own column while that exists: a migration may add the new column long before
-//! it has copied the values.
+//! it has copied the values. Once the field has switched to the new column, it stays there, because a later column with
+//! the old name holds something else. Each source records that switch in its tags.
 
 use std::fmt;
 use std::str::FromStr;
@@ -56,6 +57,8 @@ pub struct TypeFills {
     pairs: Vec<(String, String)>,
     /// The key fields of the stored type.
     key: Vec<String>,
+    /// Each field that has switched, with the column that fills it whenever that column exists.
+    pub switched: Vec<(String, String)>,
 }
 
 impl TypeFills {
@@ -81,6 +84,7 @@ impl TypeFills {
         }
         Self {
             pairs,
+            switched: Vec::new(),
             key: stored.find_type(type_name).map(|index| stored.key_names(index)).unwrap_or_default(),
         }
     }
@@ -92,19 +96,36 @@ impl TypeFills {
             .filter_map(move |(field, column)| field.strip_prefix(prefix).zip(column.strip_prefix(prefix)))
     }
 
+    /// Lists those `columns` of the row or object at `prefix` that could fill `field`. Without a switch, the first counts.
+    #[must_use]
+    pub fn candidates<'f>(&'f self, prefix: &str, field: &'f str, columns: &[&str]) -> Vec<&'f str> {
+        let others = self.within(prefix).filter(|(known, other)| *known == field && *other != field);
+        let all = std::iter::once(field).chain(others.map(|(_, other)| other));
+        all.filter(|column| columns.contains(column)).collect()
+    }
+
+    /// Returns the column that fills `field`.
+    #[must_use]
+    pub fn column_of<'f>(&'f self, prefix: &str, field: &'f str, columns: &[&str]) -> Option<&'f str> {
+        let candidates = self.candidates(prefix, field, columns);
+        let switched = self.switched.iter().find(|(known, _)| known.strip_prefix(prefix) == Some(field));
+        let switched = switched.and_then(|(_, column)| column.strip_prefix(prefix));
+        switched.filter(|column| candidates.contains(column)).or(candidates.first().copied())
+    }
+
     /// Returns the fields that `column` fills, as one of the `columns` of the row or object at `prefix`.
     ///
-    /// A column that an entry names gets no new field of its own. Of several for one field, the first that exists counts.
+    /// A column that an entry names gets no new field of its own.
     #[must_use]
     pub fn fields_of<'f>(&'f self, prefix: &str, column: &'f str, columns: &[&str]) -> Vec<&'f str> {
-        let substitute = |wanted: &str| {
-            self.within(prefix).find(|(field, other)| *field == wanted && columns.contains(other))
-        };
         let mut fields: Vec<_> =
             self.within(prefix).filter(|(_, other)| *other == column).map(|(field, _)| field).collect();
         let has_own_field = fields.is_empty() || self.within(prefix).any(|(field, _)| field == column);
-        fields.retain(|field| !columns.contains(field) && substitute(field) == Some((*field, column)));
+        fields.retain(|field| *field != column);
         fields.extend(has_own_field.then_some(column));
+        if !self.pairs.is_empty() {
+            fields.retain(|field| self.column_of(prefix, field, columns) == Some(column));
+        }
         fields
     }
 

@@ -34,7 +34,7 @@ pub(super) struct Decoder<'s> {
     /// The last schema of an envelope in each topic, and that of its rows.
     envelopes: Vec<Option<(Arc<Kind>, Arc<Kind>)>>,
     /// One for each topic.
-    renamings: Vec<Renaming>,
+    renamings: Vec<Renaming<'s>>,
 }
 
 impl<'s> Decoder<'s> {

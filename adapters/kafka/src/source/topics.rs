@@ -90,7 +90,7 @@ impl TopicSource {
         (self.cluster, self.retention) = (cluster, retention);
         let continued = newest.filter(|newest| !self.context.replaces(newest));
         self.setup.unconverted.continue_from(continued.map(State::tags));
-        self.setup.fill.continue_from(continued.map(State::schema));
+        self.setup.fill.continue_from(continued);
         if let Some(protobuf) = &self.setup.protobuf {
             self.protobuf_tags = protobuf.tags_after(continued, &self.setup)?;
         }
@@ -202,6 +202,7 @@ impl ChangeSource for TopicSource {
             position.cluster,
             self.cluster
         );
+        self.setup.fill.ensure_in_order().map_err(|again| self.note_loss(again.into()))?;
         self.setup.unconverted.end_replay();
         block_in_place(|| backlog.order_overtaken())?;
         let draft =
@@ -240,6 +241,7 @@ impl ChangeSource for TopicSource {
         position: &Position,
         changes: &[Message],
     ) -> Result<Description> {
+        self.setup.fill.ensure_in_order()?;
         let parent =
             Some(parent).filter(|parent| !parent.version().is_none() && !self.context.replaces(parent));
         let replay = self.draft.take().filter(|draft| draft.is_replay && draft.position == *position);

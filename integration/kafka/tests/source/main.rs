@@ -127,6 +127,8 @@ fn trials_on_one_broker() -> Result<()> {
         evolution::only_columns_that_were_lost_before_an_upgrade_are_accepted,
         renames::a_fill_ends_the_refusal_of_a_renamed_column,
         renames::a_fill_set_early_follows_keys_and_members,
+        renames::a_fill_never_switches_back_to_a_reused_name,
+        renames::a_fill_for_older_messages_yields_to_the_own_column,
         renames::a_fill_set_late_repairs_json_without_a_schema,
         debezium::unavailable_values_are_kept_without_an_envelope,
         debezium::a_row_that_is_marked_as_deleted_is_a_tombstone,

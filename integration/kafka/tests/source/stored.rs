@@ -45,7 +45,7 @@ const PROTOBUF_TAGS: [&str; 4] = [
     ),
 ];
 
-fn newest_tags(service: &Service) -> Result<Value> {
+pub(crate) fn newest_tags(service: &Service) -> Result<Value> {
     let mut versions: Value = serde_json::from_str(&service.run(&["versions", "./data", "--json"])?)?;
     Ok(versions[0]["tags"].take())
 }

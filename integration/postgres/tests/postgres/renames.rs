@@ -75,3 +75,25 @@ fn a_fill_neither_guesses_its_table_nor_drops_a_column_in_silence() {
         Ok(())
     });
 }
+
+/// A column that took the old name of a renamed column filled its field again, so consumers got unrelated values.
+#[test]
+fn a_fill_never_switches_back_to_a_reused_name() {
+    const KEPT: &str = "(SELECT id, amount AS stock FROM items) kept";
+    with_servers(async {
+        let site = Site::new(ITEMS).await?;
+        let mut producer = site.follow(&["SOURCE_FILL=stock=amount"]).await?;
+        // The producer never sees the table without a column `stock`.
+        site.sql("BEGIN; ALTER TABLE items RENAME stock TO amount; ALTER TABLE items ADD stock int DEFAULT -1; COMMIT")?;
+        site.sql("UPDATE items SET amount = 7 WHERE id = 1")?;
+        site.agrees("Items", KEPT).await?;
+        producer.process.terminate().await?;
+
+        let producer = site.follow(&["SOURCE_FILL=stock=amount"]).await?;
+        site.sql("UPDATE items SET amount = 8 WHERE id = 2")?;
+        site.agrees("Items", KEPT).await?;
+        site.sql("ALTER TABLE items DROP amount")?;
+        producer.logs("lacks the column amount, which fills the field stock, and has another column").await?;
+        Ok(())
+    });
+}
