@@ -28,6 +28,8 @@ pub struct KafkaConfiguration {
     pub(super) key_messages: Vec<String>,
     #[serde(default)]
     pub(super) raw_field: String,
+    #[serde(default)]
+    pub(super) accept_schemas: Vec<AcceptedSchema>,
     pub(super) invalid: InvalidMessages,
     pub(super) allow_uncompacted: bool,
     #[serde(with = "humantime_serde")]
@@ -67,6 +69,14 @@ impl TryFrom<String> for TypedTopic {
             _ => Err("expected TYPE=TOPIC, such as Product=shop.public.product".to_owned()),
         }
     }
+}
+
+/// The id of a schema, as a number or as a GUID.
+#[derive(Clone, Deserialize)]
+#[serde(untagged, expecting = "expected the id or the GUID of a schema")]
+pub(super) enum AcceptedSchema {
+    Number(u32),
+    Text(String),
 }
 
 #[derive(Clone, Copy, Deserialize, PartialEq, Eq)]

@@ -20,6 +20,7 @@ use super::key::{self, KeyPart};
 use super::kind::{Field, Kind};
 use super::message::{Body, Failure, Message, member, parse, refusal};
 use super::moves::other_key;
+use super::protobuf::WriterCheck;
 use super::registry::SchemaId;
 use super::renaming::Renaming;
 use super::resolution::Resolution;
@@ -28,6 +29,7 @@ use super::setup::{Setup, Topic};
 pub(super) struct Decoder<'s> {
     setup: &'s Setup,
     pub(super) formats: Formats<'s>,
+    writers: WriterCheck<'s>,
     parser: JsonParser,
     /// For each topic, the kind that `source.columns` gives to Debezium's JSON without a schema.
     given: Vec<Kind>,
@@ -44,6 +46,7 @@ impl<'s> Decoder<'s> {
         Self {
             setup,
             formats: Formats::new(setup, runtime),
+            writers: WriterCheck::new(setup),
             parser: JsonParser::default(),
             given: setup.topics.iter().map(given).collect(),
             renamings: setup.topics.iter().map(|topic| setup.fill.renaming(&topic.type_name)).collect(),
@@ -64,8 +67,8 @@ impl<'s> Decoder<'s> {
             kinds: [None, None],
             body: Body::Deletion,
         };
-        let key_header = self.setup.registry.as_ref().and_then(|_| last_header(received, "__key_schema_id"));
         let has_framing = self.setup.registry.is_some() || self.setup.protobuf.is_some();
+        let key_header = has_framing.then(|| last_header(received, "__key_schema_id")).flatten();
         let value_header = has_framing.then(|| last_header(received, "__value_schema_id")).flatten();
         let body = match received.payload() {
             Some(bytes) => {
@@ -121,13 +124,15 @@ impl<'s> Decoder<'s> {
     /// Returns a key as JSON, or `None` for one that can only be plain text.
     fn key_payload(
         &mut self,
-        topic: usize,
+        message: &Message,
         header: Option<&[u8]>,
         bytes: &[u8],
     ) -> Result<Option<Payload>, Failure> {
+        let topic = message.topic;
         if let Some(protobuf) = &self.setup.protobuf
             && let Some(payload) = protobuf.key(topic, bytes)?
         {
+            self.writers.check(&mut self.formats, (message, true), header, bytes)?;
             return Ok(Some(payload));
         }
         if let Some(payload) = integer(self.setup.key_format, bytes)? {
@@ -145,7 +150,7 @@ impl<'s> Decoder<'s> {
 
     /// Reads a key in the format of the values, as an integer, or as plain JSON or text.
     fn key(&mut self, message: &mut Message, header: Option<&[u8]>, bytes: &[u8]) -> Result<(), Failure> {
-        let Some(Payload { json, kind }) = self.key_payload(message.topic, header, bytes)? else {
+        let Some(Payload { json, kind }) = self.key_payload(message, header, bytes)? else {
             message.key = vec![KeyPart::new("", Value::Text(self.plain_key(bytes)?))?];
             return Ok(());
         };
@@ -177,7 +182,8 @@ impl<'s> Decoder<'s> {
 
     fn value(&mut self, message: &mut Message, header: Option<&[u8]>, bytes: &[u8]) -> Result<Body, Failure> {
         if let Some(protobuf) = &self.setup.protobuf {
-            let (json, kind) = protobuf.value(message.topic, header, bytes)?;
+            let (json, kind) = protobuf.value(message.topic, bytes)?;
+            self.writers.check(&mut self.formats, (message, false), header, bytes)?;
             message.kinds[1] = Some(kind);
             return Ok(Body::Record { json, unavailable: Vec::new() });
         }

@@ -55,6 +55,13 @@ pub(super) struct Subject {
     pub(super) is_key: bool,
 }
 
+impl Subject {
+    /// Returns its name in a registry.
+    pub(super) fn name(self, setup: &Setup) -> String {
+        format!("{}-{}", setup.topics[self.topic].name, if self.is_key { "key" } else { "value" })
+    }
+}
+
 /// The answer of the registry for an id.
 enum Answer {
     Known(Encoding),
@@ -85,24 +92,37 @@ impl<'s> Formats<'s> {
         header: Option<&[u8]>,
         bytes: &[u8],
     ) -> Result<Option<Payload>, Failure> {
-        let Some(registry) = &self.setup.registry else { return Ok(None) };
+        let setup = self.setup;
+        if setup.registry.is_none() {
+            return Ok(None);
+        }
         let in_header = header.and_then(SchemaId::split).map(|(id, _)| (id, bytes));
         let Some((id, bytes)) = in_header.or_else(|| SchemaId::split(bytes)) else { return Ok(None) };
+        match self.encoding(subject, id)? {
+            Encoding::Avro(schema) => {
+                let (kind, mut json) = (setup.unconverted.kind(&schema.kind), Vec::new());
+                schema.decode(bytes, &kind, &mut json)?;
+                Ok(Some(Payload::new(&json, Some(kind))))
+            }
+            Encoding::Json if is_json(bytes) => Ok(Some(Payload::new(bytes, None))),
+            Encoding::Json => Err(format!("schema {id} is for JSON, but no JSON follows").into()),
+            Encoding::Protobuf(_) => {
+                let setting = if setup.protobuf.is_some() { "key_messages" } else { "format" };
+                Err(format!("schema {id} is for Protobuf: check kafka.{setting}").into())
+            }
+        }
+    }
+
+    /// Returns what an id stands for. The source must have a registry.
+    pub(super) fn encoding(&mut self, subject: Subject, id: SchemaId) -> Result<&Encoding, Failure> {
+        let registry = self.setup.registry.as_ref().expect("the source has a registry");
         let is_stale = |answer: &Answer| matches!(answer, Answer::Unknown { asked_at } if asked_at.elapsed() > ASK_EVERY);
         if self.registered.get(&(subject, id)).is_none_or(is_stale) {
             let answer = self.ask(registry, subject, id)?;
             remember(&mut self.registered, (subject, id), answer);
         }
         match &self.registered[&(subject, id)] {
-            Answer::Known(Encoding::Avro(schema)) => {
-                let (kind, mut json) = (self.setup.unconverted.kind(&schema.kind), Vec::new());
-                schema.decode(bytes, &kind, &mut json)?;
-                Ok(Some(Payload::new(&json, Some(kind))))
-            }
-            Answer::Known(Encoding::Json) if is_json(bytes) => Ok(Some(Payload::new(bytes, None))),
-            Answer::Known(Encoding::Json) => {
-                Err(format!("schema {id} is for JSON, but no JSON follows").into())
-            }
+            Answer::Known(encoding) => Ok(encoding),
             Answer::Unusable(reason) => Err(reason.clone().into()),
             // Small binary integers begin like this id, which no schema has.
             Answer::Unknown { .. } if subject.is_key && id == SchemaId::Number(0) => {
@@ -113,9 +133,7 @@ impl<'s> Formats<'s> {
     }
 
     fn ask(&mut self, registry: &Registry, subject: Subject, id: SchemaId) -> anyhow::Result<Answer> {
-        let (topic, part) =
-            (&self.setup.topics[subject.topic].name, if subject.is_key { "key" } else { "value" });
-        let (wanted, begun) = (Wanted { subject: format!("{topic}-{part}"), id }, Instant::now());
+        let (wanted, begun) = (Wanted { subject: subject.name(self.setup), id }, Instant::now());
         let may_wait = !self.registered.contains_key(&(subject, id))
             && self.waited_at.is_none_or(|at| at.elapsed() > WAIT_EVERY);
         loop {

@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 
 use super::avro::AvroSchema;
 use super::message::Failure;
+use super::protobuf::WriterSchema;
 use crate::settings::Settings;
 
 /// The longest wait for an answer.
@@ -35,6 +36,7 @@ pub(super) struct Wanted {
 pub(super) enum Encoding {
     Avro(AvroSchema),
     Json,
+    Protobuf(Box<WriterSchema>),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -127,16 +129,20 @@ impl Registry {
     /// Returns `None` if the registry does not know the schema.
     pub(super) async fn fetch(&self, wanted: &Wanted) -> Result<Option<Encoding>, Failure> {
         let (Some(found), id) = (self.find(wanted).await?, wanted.id) else { return Ok(None) };
-        match found.schema_type.as_deref() {
-            None | Some("AVRO") => {}
+        let is_avro = match found.schema_type.as_deref() {
+            None | Some("AVRO") => true,
+            Some("PROTOBUF") => false,
             Some("JSON") => return Ok(Some(Encoding::Json)),
-            Some(other) => return Err(format!("schema {id} is {other}, not Avro or JSON").into()),
-        }
+            Some(other) => return Err(format!("schema {id} is {other}, not Avro, Protobuf or JSON").into()),
+        };
         let number = if let SchemaId::Number(number) = id { Some(number) } else { found.id };
         let mut texts = Vec::new();
         self.collect(found, &mut Vec::new(), &mut texts).await?;
-        let schema = AvroSchema::parse(&texts, number);
-        Ok(Some(Encoding::Avro(schema.map_err(|reason| format!("schema {id} cannot be used: {reason}"))?)))
+        let encoding = match is_avro {
+            true => AvroSchema::parse(&texts, number).map(Encoding::Avro),
+            false => WriterSchema::parse(&texts).map(|schema| Encoding::Protobuf(Box::new(schema))),
+        };
+        Ok(Some(encoding.map_err(|reason| format!("schema {id} cannot be used: {reason}"))?))
     }
 
     async fn find(&self, Wanted { subject, id }: &Wanted) -> Result<Option<Registered>> {

@@ -23,7 +23,7 @@ use crate::settings::url::DEFAULT_TOPIC;
 pub(super) struct Setup {
     pub(super) cluster: Cluster,
     pub(super) topics: Vec<Topic>,
-    /// Only for Avro.
+    /// Avro needs one, and Protobuf can have one.
     pub(super) registry: Option<Registry>,
     /// Only for Protobuf.
     pub(super) protobuf: Option<Protobuf>,
@@ -89,16 +89,13 @@ impl Setup {
             );
         }
         let registry = match (kafka.format, &kafka.registry) {
-            (MessageFormat::Avro, Some(url)) => Some(Registry::new(url, settings.clone())?),
+            (MessageFormat::Avro | MessageFormat::Protobuf, Some(url)) => {
+                Some(Registry::new(url, settings.clone())?)
+            }
             (MessageFormat::Json | MessageFormat::Protobuf, None) => None,
             (MessageFormat::Avro, None) => bail!("Avro needs a schema registry: set kafka.registry"),
             (MessageFormat::Json, Some(_)) => {
-                bail!("kafka.registry is only for Avro: set kafka.format = \"avro\", or omit it for JSON")
-            }
-            (MessageFormat::Protobuf, Some(_)) => {
-                bail!(
-                    "kafka.registry is only for Avro: remove it, because Protobuf uses kafka.descriptor_set"
-                )
+                bail!("kafka.registry is only for Avro and Protobuf: set kafka.format, or omit it for JSON")
             }
         };
         let topics: Vec<_> = kafka.topics.iter().map(|topic| Topic::new(topic, context)).collect();

@@ -93,6 +93,7 @@ impl TopicSource {
         self.setup.fill.continue_from(continued);
         if let Some(protobuf) = &self.setup.protobuf {
             self.protobuf_tags = protobuf.tags_after(continued, &self.setup)?;
+            protobuf.framings.continue_from(continued.map(State::tags));
         }
         self.setup.omitted.refresh(&self.context.dataset, &self.setup).await
     }
@@ -270,6 +271,7 @@ impl ChangeSource for TopicSource {
         let mut tags = stored.as_ref().unwrap_or(position).tags(&self.setup.topics);
         tags.extend(draft.evolution.tags(&draft.schema));
         tags.extend(self.protobuf_tags.clone());
+        self.setup.protobuf.iter().for_each(|protobuf| protobuf.framings.state(&mut tags));
         self.setup.fill.state(&mut tags);
         self.setup.unconverted.state(&mut tags);
         draft.rejections.mark(&mut draft.trails);

@@ -66,14 +66,14 @@ fn contains(text: &str, parts: &[&str]) -> Result<()> {
 
 macro_rules! trials {
     ($($module:ident::$name:ident),* $(,)?) => {
-        [$((stringify!($name), $module::$name as fn(&Site) -> Result<()>)),*]
+        vec![$((stringify!($name), $module::$name as Trial)),*]
     };
 }
 
-/// One test runs all trials, because a broker takes long to start, and a static one would outlive the tests.
-#[test]
-fn trials_on_one_broker() -> Result<()> {
-    let trials = trials![
+type Trial = fn(&Site) -> Result<()>;
+
+fn all_trials() -> Vec<(&'static str, Trial)> {
+    trials![
         deletions::a_deletion_outlasts_its_tombstone_after_the_key_has_changed_its_bytes,
         deletions::a_deletion_outlasts_its_tombstone_after_the_key_has_changed_its_partition,
         deletions::a_skipped_message_is_not_taken_for_deleted,
@@ -143,11 +143,20 @@ fn trials_on_one_broker() -> Result<()> {
         protobuf::protobuf_fields_are_renamed_or_removed_only_with_consent,
         protobuf::protobuf_numbers_change_only_if_the_version_is_replaced,
         protobuf::protobuf_enums_grow_but_keep_their_numbers,
-        protobuf::protobuf_names_another_type_and_a_removed_raw_field,
+        protobuf::protobuf_names_a_removed_raw_field,
+        protobuf::protobuf_schemas_are_checked_with_the_registry,
+        protobuf::protobuf_without_a_registry_has_one_schema_and_one_type,
+        protobuf::protobuf_strings_that_are_absent_are_null_in_declared_columns,
         protobuf::protobuf_settings_are_named_at_startup_and_by_the_check,
         protobuf::protobuf_that_is_malformed_is_held_or_skipped,
         protobuf::protobuf_keeps_no_raw_bytes_beside_an_omitted_column,
-    ];
+    ]
+}
+
+/// One test runs all trials, because a broker takes long to start, and a static one would outlive the tests.
+#[test]
+fn trials_on_one_broker() -> Result<()> {
+    let trials = all_trials();
     let wanted = std::env::var("TRIALS").unwrap_or_default();
     for word in wanted.split(',') {
         ensure!(trials.iter().any(|(name, _)| name.contains(word)), "{word:?} in TRIALS matches no trial");

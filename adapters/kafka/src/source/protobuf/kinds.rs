@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use hollowcast::schema::infer::MAX_MEMBERS;
 use hollowcast::schema::{DeclaredType, Logical, TimeUnit};
 use prost_reflect::{FieldDescriptor, Kind as ValueType, MessageDescriptor};
 
@@ -23,6 +24,13 @@ pub(super) fn of_root(message: &MessageDescriptor) -> Result<Kind, String> {
     if Form::of(message) == Form::Fields { kinds.record(message, 0) } else { kinds.message(message, 0) }
 }
 
+pub(super) fn too_wide(fields: usize) -> String {
+    format!(
+        "has {fields} fields, but a record can have {MAX_MEMBERS}: compile the descriptor set from a copy of the .proto \
+         file that has only the fields which consumers need"
+    )
+}
+
 pub(super) fn timestamp() -> Logical {
     Logical::Timestamp { unit: TimeUnit::Nanosecond, zone: Some("UTC".into()) }
 }
@@ -42,6 +50,14 @@ impl Kinds {
     fn record(&mut self, message: &MessageDescriptor, path_bytes: usize) -> Result<Kind, String> {
         if self.path.len() == MAX_LEVELS {
             return Err(format!("has more than {MAX_LEVELS} levels"));
+        }
+        if message.fields().len() > MAX_MEMBERS {
+            let within = if self.path.is_empty() {
+                String::new()
+            } else {
+                format!("contains {}, which ", message.full_name())
+            };
+            return Err(within + &too_wide(message.fields().len()));
         }
         self.path.push(message.clone());
         self.count += 1;

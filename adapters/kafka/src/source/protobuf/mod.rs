@@ -1,17 +1,16 @@
-//! Protobuf keys and values, decoded by the user's descriptor set instead of a schema registry.
+//! Protobuf keys and values, decoded by the user's descriptor set.
 //!
 //! At startup, [`settings`] finds the named messages among the [`types`] of the set, and derives the [`kinds`] that
 //! declare the fields of the dataset. The crate `prost-reflect` decodes each message, and the [`transcoder`] writes it as
 //! JSON, which needs no further conversion.
 //!
 //! One descriptor set decodes old and new messages alike. So another set causes a replay, unless its field [`numbers`]
-//! contradict those of the dataset.
+//! contradict those of the dataset. The schemas of the [`writers`] must fit it too.
 
 mod encoding;
 mod framing;
 mod kinds;
 mod numbers;
-mod other_type;
 mod scalars;
 mod settings;
 #[cfg(test)]
@@ -19,6 +18,8 @@ mod tests;
 mod transcoder;
 mod types;
 mod unknown_fields;
+mod writer_schema;
+mod writers;
 
 use std::sync::Arc;
 
@@ -35,14 +36,16 @@ use super::kind::{Field, Kind};
 use super::message::push_name;
 use super::setup::{Setup, Topic};
 pub(super) use encoding::Encoding;
-use framing::Indexes;
+use framing::Framing;
 use numbers::Numbers;
-use other_type::OtherType;
 use transcoder::Transcoder;
 use types::Types;
 use unknown_fields::{UnknownField, UnknownFields};
+pub(super) use writer_schema::WriterSchema;
+use writers::Framings;
+pub(super) use writers::WriterCheck;
 
-/// Has a hash of the message types in use, and of the settings that choose them.
+/// Has a hash of the message types in use, and of the settings that choose and check them.
 pub(super) const TYPES_TAG: &str = "kafka.protobuf";
 /// Has `kafka.raw_field`, unless that is empty.
 const RAW_FIELD_TAG: &str = "kafka.raw_field";
@@ -53,6 +56,9 @@ pub(super) struct Protobuf {
     topics: Vec<TopicTypes>,
     /// The field for the bytes of each value.
     pub(super) raw_field: Option<String>,
+    /// The ids in `kafka.accept_schemas`, as they are shown.
+    accepted: Vec<String>,
+    pub(super) framings: Framings,
     hash: u64,
 }
 
@@ -61,28 +67,23 @@ struct TopicTypes {
     key: Option<Root>,
     value: Root,
     unknown: UnknownFields,
-    other_type: OtherType,
 }
 
 /// The type of whole keys or values.
 struct Root {
     message: MessageDescriptor,
+    /// The type that decodes it, which has 64 bits for each varint.
+    wide: MessageDescriptor,
     kind: Arc<Kind>,
+    /// The strings that are null if they are absent, each as the numbers of the fields that lead to it.
+    null_strings: Vec<Vec<u32>>,
 }
 
 impl Protobuf {
-    /// Returns the JSON of a record, and its kind. `header` has the framing if the value has no prefix.
-    pub(super) fn value(
-        &self,
-        topic: usize,
-        header: Option<&[u8]>,
-        bytes: &[u8],
-    ) -> Result<(Vec<u8>, Arc<Kind>), String> {
-        let TopicTypes { value, unknown, other_type, .. } = &self.topics[topic];
-        let (transcoder, indexes, bare) = transcode(&value.message, bytes, MAX_LINE)?;
-        if let Some(indexes) = indexes.or_else(|| framing::split_prefix(header?).ok()?.0) {
-            other_type.note(indexes);
-        }
+    /// Returns the JSON of a record, and its kind.
+    pub(super) fn value(&self, topic: usize, bytes: &[u8]) -> Result<(Vec<u8>, Arc<Kind>), String> {
+        let TopicTypes { value, unknown, .. } = &self.topics[topic];
+        let (transcoder, bare) = transcode(value, bytes, MAX_LINE)?;
         unknown.add(&transcoder.unknown);
         let mut json = transcoder.json;
         if let Some(name) = &self.raw_field {
@@ -97,7 +98,7 @@ impl Protobuf {
     /// Returns `None` if the keys of the topic are not Protobuf.
     pub(super) fn key(&self, topic: usize, bytes: &[u8]) -> Result<Option<Payload>, String> {
         let Some(key) = &self.topics[topic].key else { return Ok(None) };
-        let (transcoder, ..) = transcode(&key.message, bytes, MAX_LINE)?;
+        let (transcoder, _) = transcode(key, bytes, MAX_LINE)?;
         // Keys that differ only in an ignored field would overwrite each other's records.
         if let Some(UnknownField { message, number }) = transcoder.unknown.first() {
             return Err(format!(
@@ -107,11 +108,10 @@ impl Protobuf {
         Ok(Some(Payload::new(&transcoder.json, Some(Arc::clone(&key.kind)))))
     }
 
-    /// Returns a warning for each unknown field, and for another type, that a topic has shown since the last call.
+    /// Returns a warning for each unknown field that a topic has shown since the last call.
     pub(super) fn take_warnings(&self, topics: &[Topic]) -> Vec<String> {
         let warnings = self.topics.iter().zip(topics).flat_map(|(types, topic)| {
-            let other_type = types.other_type.take_warning(types.value.message.full_name());
-            let warnings = other_type.into_iter().chain(types.unknown.take_warnings());
+            let warnings = types.unknown.take_warnings().into_iter();
             warnings.map(|warning| format!("topic {}: {}", topic.name, escaped(&warning)))
         });
         warnings.collect()
@@ -204,33 +204,34 @@ pub(super) fn is_unset(row: &Kind, column: &str, value: Value<'_>) -> bool {
     }
 }
 
-/// Returns the transcoder that has written a message, the indexes in its prefix, and the bare message.
-fn transcode<'b>(
-    declared: &MessageDescriptor,
+/// Returns the transcoder that has written a message, and the bare message.
+fn transcode<'r, 'b>(
+    root: &'r Root,
     bytes: &'b [u8],
     max_json_bytes: usize,
-) -> Result<(Transcoder, Option<Indexes<'b>>, &'b [u8]), String> {
+) -> Result<(Transcoder<'r>, &'b [u8]), String> {
+    let declared = &root.message;
     let invalid = |fault: &str| format!("invalid Protobuf for {}: {fault}", declared.full_name());
-    let (indexes, bare) = framing::split_prefix(bytes).map_err(invalid)?;
+    let (framing, bare) = Framing::split(bytes).map_err(invalid)?;
     if bare.len() > MAX_MESSAGE_BYTES {
         return Err(format!("expected at most {MAX_MESSAGE_BYTES} bytes of Protobuf, found {}", bare.len()));
     }
-    let message = DynamicMessage::decode(declared.clone(), bare).map_err(|error| {
+    let message = DynamicMessage::decode(root.wide.clone(), bare).map_err(|error| {
         // A refusal is written to the store, and the number at the end of an error may be a part of a value.
         let error = error.to_string();
         let fault = error.trim_start_matches("failed to decode Protobuf message: ");
         let fault = invalid(fault.trim_end_matches(|letter| matches!(letter, '0'..='9' | ':' | ' ')));
-        match indexes {
+        match framing {
             Some(_) => format!(
                 "{fault}; the message has Confluent's framing, so check that its writer puts message indexes after the schema id"
             ),
             None => fault,
         }
     })?;
-    let mut transcoder = Transcoder::new(max_json_bytes);
+    let mut transcoder = Transcoder::new(&root.null_strings, max_json_bytes);
     transcoder.json.reserve(2 * bare.len());
     transcoder.message(declared, &message, Storage::Fields).map_err(|fault| invalid(&fault.to_string()))?;
-    Ok((transcoder, indexes, bare))
+    Ok((transcoder, bare))
 }
 
 /// Decodes a value of the type `message` in a descriptor set to at most `max_json_bytes` of JSON, for the fuzz target.
@@ -243,6 +244,6 @@ pub fn decode_protobuf(
     let types = Types::read(set)?;
     let message = types.pool.get_message_by_name(message).ok_or("the set has no such message")?;
     types.admit([message.clone()].into_iter())?;
-    kinds::of_root(&message)?;
-    Ok(transcode(&message, bytes, max_json_bytes)?.0.json)
+    let root = settings::root(&types, message).map_err(|error| error.to_string())?;
+    Ok(transcode(&root, bytes, max_json_bytes)?.0.json)
 }

@@ -16,8 +16,12 @@ const SECOND_NS: i64 = 1_000_000_000;
 const TIMESTAMP_SECONDS: std::ops::RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
 
 /// Appends a scalar or an enum as JSON.
-pub(super) fn push_scalar(declared: &ValueType, value: &Value, out: &mut Vec<u8>) {
+pub(super) fn push_scalar(declared: &ValueType, value: &Value, out: &mut Vec<u8>) -> Result<(), Fault> {
+    check_width(declared, value)?;
     match value {
+        Value::I64(number) if declared.as_enum().is_some() => {
+            push_text(&symbol(declared.as_enum().expect("it is an enum"), *number as i32), out);
+        }
         Value::F64(number) => push_float(&format!("{number:?}"), out),
         Value::F32(number) => push_float(&format!("{number:?}"), out),
         Value::I32(number) => push_plain(number, out),
@@ -27,23 +31,39 @@ pub(super) fn push_scalar(declared: &ValueType, value: &Value, out: &mut Vec<u8>
         Value::Bool(truth) => push_plain(truth, out),
         Value::String(text) => push_text(text, out),
         Value::Bytes(bytes) => push_bytes(bytes, out),
-        Value::EnumNumber(number) => {
-            push_text(&symbol(declared.as_enum().expect("it is an enum"), *number), out)
+        Value::EnumNumber(_) | Value::Message(_) | Value::List(_) | Value::Map(_) => {
+            unreachable!("the value is a scalar of the wide types")
         }
-        Value::Message(_) | Value::List(_) | Value::Map(_) => unreachable!("the value is a scalar"),
     }
+    Ok(())
+}
+
+/// Refuses a varint that no writer of the declared type produces.
+fn check_width(declared: &ValueType, value: &Value) -> Result<(), Fault> {
+    let fits = match (declared, value) {
+        (ValueType::Int32 | ValueType::Sint32 | ValueType::Enum(_), Value::I64(wide)) => {
+            i32::try_from(*wide).is_ok()
+        }
+        (ValueType::Uint32, Value::U64(wide)) => u32::try_from(*wide).is_ok(),
+        _ => true,
+    };
+    let found = "a wider one: if the writer has widened the field, update kafka.descriptor_set";
+    if fits { Ok(()) } else { Err(Fault::value("an integer of 32 bits", found)) }
 }
 
 /// Returns the key of a map entry as text.
-pub(super) fn map_key(key: &MapKey) -> String {
-    match key {
+pub(super) fn map_key(declared: &ValueType, key: &MapKey) -> Result<String, Fault> {
+    if key.as_str().is_none() {
+        check_width(declared, &key.clone().into())?;
+    }
+    Ok(match key {
         MapKey::Bool(truth) => truth.to_string(),
         MapKey::I32(number) => number.to_string(),
         MapKey::I64(number) => number.to_string(),
         MapKey::U32(number) => number.to_string(),
         MapKey::U64(number) => number.to_string(),
         MapKey::String(text) => text.clone(),
-    }
+    })
 }
 
 /// Returns the first name of a number, or its digits if it has no name.

@@ -1,19 +1,19 @@
 //! Checks the settings for Protobuf, and loads the types that they name. Each error begins with its setting.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use hollowcast::schema::DeclaredType;
-use hollowcast::schema::infer::field_name;
+use hollowcast::schema::infer::{MAX_MEMBERS, field_name};
+use hollowcast::schema::{DeclaredType, Logical};
 use prost_reflect::{DescriptorPool, MessageDescriptor};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::super::configuration::{Envelope, KafkaConfiguration, KeyFormat, MessageFormat};
+use super::super::configuration::{AcceptedSchema, Envelope, KafkaConfiguration, KeyFormat, MessageFormat};
 use super::super::kind::{Field, Kind};
 use super::super::setup::Topic;
-use super::other_type::OtherType;
 use super::types::Types;
-use super::{Protobuf, Root, TopicTypes, kinds};
+use super::{Framings, Protobuf, Root, TopicTypes, kinds};
 
 impl Protobuf {
     /// Returns `None` for another format.
@@ -48,22 +48,26 @@ impl Protobuf {
         let hash = types.admit(values.iter().chain(&keys).flatten().cloned()).map_err(unusable)?;
         let names: Vec<_> =
             values.iter().chain(&keys).map(|it| it.as_ref().map(MessageDescriptor::full_name)).collect();
-        let hash = xxh3_64(format!("{hash} {names:?} {}", kafka.raw_field).as_bytes());
+        let accepted: Vec<_> = kafka.accept_schemas.iter().map(shown_id).collect::<Result<_>>()?;
+        let checks = (kafka.registry.is_some(), &accepted);
+        let hash = xxh3_64(format!("{hash} {names:?} {} {checks:?}", kafka.raw_field).as_bytes());
         let of_topic = |((topic, value), key): ((&Topic, Option<_>), Option<_>)| {
             let name = &topic.type_name;
             let value = value.with_context(|| {
                 format!("kafka.messages lacks the type {name}: add its message type, as in \"{name}=shop.v1.{name}\"")
             })?;
-            let key = key.map(key_root).transpose().context("kafka.key_messages")?;
-            let mut value = value_root(value).context("kafka.messages")?;
+            let key = key.map(|key| key_root(&types, key)).transpose().context("kafka.key_messages")?;
+            let mut value = value_root(&types, value).context("kafka.messages")?;
             if !kafka.raw_field.is_empty() {
                 value.kind = with_raw_field(&value, key.as_ref(), topic, &kafka.raw_field)?;
             }
-            let other_type = OtherType::new(&value.message);
-            Ok(TopicTypes { key, value, unknown: super::UnknownFields::default(), other_type })
+            refuse_wide(&value, key.as_ref(), topic)?;
+            find_null_strings(&value.kind, "", &mut Vec::new(), topic, &mut value.null_strings);
+            Ok(TopicTypes { key, value, unknown: super::UnknownFields::default() })
         };
         let topics = topics.iter().zip(values).zip(keys).map(of_topic).collect::<Result<_>>()?;
-        Ok(Self { topics, raw_field: Some(kafka.raw_field.clone()).filter(|it| !it.is_empty()), hash })
+        let raw_field = Some(kafka.raw_field.clone()).filter(|it| !it.is_empty());
+        Ok(Self { topics, raw_field, accepted, framings: Framings::default(), hash })
     }
 }
 
@@ -73,6 +77,7 @@ fn refuse_unused(kafka: &KafkaConfiguration) -> Result<()> {
         ("messages", kafka.messages.is_empty()),
         ("key_messages", kafka.key_messages.is_empty()),
         ("raw_field", kafka.raw_field.is_empty()),
+        ("accept_schemas", kafka.accept_schemas.is_empty()),
     ];
     match settings.into_iter().find(|(_, is_empty)| !is_empty) {
         Some((name, _)) => {
@@ -109,21 +114,21 @@ fn find_all(
     Ok(found)
 }
 
-fn root(message: MessageDescriptor) -> Result<Root> {
+pub(super) fn root(types: &Types, message: MessageDescriptor) -> Result<Root> {
     let kind = kinds::of_root(&message).map_err(|reason| anyhow!("{} {reason}", message.full_name()))?;
-    Ok(Root { message, kind: Arc::new(kind) })
+    Ok(Root { wide: types.widened(&message), message, kind: Arc::new(kind), null_strings: Vec::new() })
 }
 
-fn value_root(message: MessageDescriptor) -> Result<Root> {
-    let root = root(message)?;
+fn value_root(types: &Types, message: MessageDescriptor) -> Result<Root> {
+    let root = root(types, message)?;
     let name = root.message.full_name();
     ensure!(matches!(*root.kind, Kind::Struct(_)), "{name} is a single value, not a record with fields");
     Ok(root)
 }
 
 /// A key is a message with scalar fields, or a single value such as a `StringValue`.
-fn key_root(message: MessageDescriptor) -> Result<Root> {
-    let root = root(message)?;
+fn key_root(types: &Types, message: MessageDescriptor) -> Result<Root> {
+    let root = root(types, message)?;
     let name = root.message.full_name();
     let is_scalar = |kind: &Kind| matches!(kind, Kind::Plain(_) | Kind::Labelled(_) | Kind::Enum(_));
     ensure!(
@@ -145,4 +150,59 @@ fn with_raw_field(value: &Root, key: Option<&Root>, topic: &Topic, raw_field: &s
     // Unlike the Base64 text of a `bytes` field, `Data` can be passed straight to a generated class.
     let raw = Field::new(raw_field, Kind::Plain(DeclaredType::Data));
     Ok(Arc::new(Kind::of_fields([value.kind.members(), &[raw]].concat())))
+}
+
+/// Returns an entry of `kafka.accept_schemas` as errors show the id.
+fn shown_id(entry: &AcceptedSchema) -> Result<String> {
+    match entry {
+        AcceptedSchema::Number(number) => Ok(number.to_string()),
+        AcceptedSchema::Text(text) => (text.parse::<u32>().ok().map(|number| number.to_string()))
+            .or_else(|| Logical::Uuid.normalized(text).ok().map(String::from))
+            .with_context(|| {
+                format!("kafka.accept_schemas: expected the id or the GUID of a schema, found {text:?}")
+            }),
+    }
+}
+
+/// Refuses a record that has too many fields together with its key and its raw bytes.
+fn refuse_wide(value: &Root, key: Option<&Root>, topic: &Topic) -> Result<()> {
+    let fields = value.kind.members().iter().chain(key.into_iter().flat_map(|key| key.kind.members()));
+    let columns: HashSet<_> = fields.map(|field| &field.name).chain(&topic.key).collect();
+    ensure!(
+        columns.len() <= MAX_MEMBERS,
+        "kafka.messages: with its key and kafka.raw_field, {} {}",
+        value.message.full_name(),
+        kinds::too_wide(columns.len())
+    );
+    Ok(())
+}
+
+/// Adds the strings below `path` whose type in `source.columns` has no empty value, such as `uuid`.
+fn find_null_strings(
+    kind: &Kind,
+    path: &str,
+    numbers: &mut Vec<u32>,
+    topic: &Topic,
+    found: &mut Vec<Vec<u32>>,
+) {
+    match kind {
+        Kind::List(element) => find_null_strings(element, &format!("{path}[]"), numbers, topic, found),
+        Kind::Map(values) => find_null_strings(values, &format!("{path}[].value"), numbers, topic, found),
+        _ => {}
+    }
+    for field in kind.members() {
+        let column = if path.is_empty() { field.name.clone() } else { format!("{path}.{}", field.name) };
+        let mut labels =
+            topic.labels_of_columns.iter().filter(|(name, _)| *name == column).map(|it| it.1.logical());
+        let mut types = topic.options.columns.iter().filter(|(name, _)| *name == column).map(|it| &it.1);
+        // A field of JSON takes any string as a JSON string.
+        let lacks_empty = labels.any(|label| *label != Logical::Json && label.normalized("").is_err())
+            || types.any(|it| !matches!(it, DeclaredType::Text | DeclaredType::Data));
+        numbers.push(field.number.unwrap_or(0));
+        if lacks_empty && !field.is_nullable && field.kind == Kind::Plain(DeclaredType::Text) {
+            found.push(numbers.clone());
+        }
+        find_null_strings(&field.kind, &column, numbers, topic, found);
+        numbers.pop();
+    }
 }

@@ -282,26 +282,39 @@ fn the_number_of_a_removed_field_stays_taken() {
     after(&later, &[("stock", 4), ("cost", 3)]).unwrap();
 }
 
+/// The upper bits were cut off, so 5,000,000,000 was published as 705,032,704.
 #[test]
-fn other_message_indexes_are_reported_once() {
-    let outer = message("Outer", &["A", "B", "C"].map(|name| delimited(3, delimited(1, name))));
-    let bytes = set("shop.v1", &[message("First", &[]), enumeration("E", &[("A", 0)]), outer]);
-    let set = Types::read(&bytes).unwrap();
-    for (name, same, other, found) in [
-        ("shop.v1.First", &[0_u8][..], &[2_u8, 2][..], "[1]"),
-        ("shop.v1.First", &[2, 0][..], &[4, 0, 0][..], "[0, 0]"),
-        ("shop.v1.Outer.C", &[4, 2, 4][..], &[0][..], "[0]"),
+fn a_varint_must_fit_its_field() {
+    let decode = |code, label, bytes: &[u8]| {
+        let target = if code == ENUM { "E" } else { "" };
+        let types = [message("M", &[field("a", 1, (label, code), target)]), enumeration("E", &[("A", 0)])];
+        decode_protobuf(&set("", &types), "M", bytes, 100).map(|json| String::from_utf8(json).unwrap())
+    };
+    let (lowest, highest) = (i64::from(i32::MIN) as u64, u64::from(u32::MAX));
+    for (code, fitting, json, wide) in [
+        (INT32, lowest, "-2147483648", lowest - 1),
+        (INT32, highest / 2, "2147483647", highest / 2 + 1),
+        (UINT32, highest, "4294967295", highest + 1),
+        (SINT32, highest, "-2147483648", highest + 1),
+        (ENUM, u64::MAX, r#""-1""#, highest + 1),
     ] {
-        let other_type = OtherType::new(&set.pool.get_message_by_name(name).unwrap());
-        let warning = |indexes: &[u8]| {
-            let prefix = [&[0, 0, 0, 0, 7][..], indexes].concat();
-            other_type.note(framing::split_prefix(&prefix).unwrap().0.unwrap());
-            other_type.take_warning(name)
-        };
-        assert_eq!(warning(same), None);
-        assert!(warning(other).unwrap().contains(&format!("the message indexes {found} in")));
-        assert_eq!(warning(other), None);
+        assert_eq!(decode(code, OPTIONAL, &integer(1, fitting)).unwrap(), format!(r#"{{"a":{json}}}"#));
+        assert_refused(decode(code, OPTIONAL, &integer(1, wide)), "field a: expected an integer of 32 bits");
+        assert_refused(decode(code, REPEATED, &delimited(1, varint(wide))), "an integer of 32 bits");
     }
+}
+
+#[test]
+fn a_message_type_has_at_most_512_fields() {
+    let load = |name, count: u64| {
+        let fields: Vec<_> =
+            (1..=count).map(|at| field(&format!("f{at}"), at, (OPTIONAL, INT32), "")).collect();
+        let outer = message("Outer", &[field("m", 1, (OPTIONAL, MESSAGE), "M")]);
+        decode_protobuf(&set("", &[message("M", &fields), outer]), name, &[], 10_000)
+    };
+    load("M", 512).unwrap();
+    assert_refused(load("M", 513), "M has 513 fields, but a record can have 512");
+    assert_refused(load("Outer", 513), "Outer contains M, which has 513 fields");
 }
 
 #[test]

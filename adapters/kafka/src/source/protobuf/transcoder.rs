@@ -16,20 +16,26 @@ use super::unknown_fields::UnknownField;
 /// The most messages within each other.
 const MAX_DEPTH: usize = 32;
 
-pub(super) struct Transcoder {
+pub(super) struct Transcoder<'r> {
     pub(super) json: Vec<u8>,
     max_json_bytes: usize,
     /// The messages around the current value.
     path: Vec<MessageDescriptor>,
+    /// The numbers of the fields around the current value.
+    numbers: Vec<u32>,
+    /// Those of the strings that are null if they are absent.
+    null_strings: &'r [Vec<u32>],
     /// The first few unknown fields.
     pub(super) unknown: Vec<UnknownField>,
 }
 
-impl Transcoder {
-    pub(super) fn new(max_json_bytes: usize) -> Self {
-        Self { json: Vec::new(), max_json_bytes, path: Vec::new(), unknown: Vec::new() }
+impl<'r> Transcoder<'r> {
+    pub(super) fn new(null_strings: &'r [Vec<u32>], max_json_bytes: usize) -> Self {
+        let (json, path, numbers, unknown) = Default::default();
+        Self { json, max_json_bytes, path, numbers, null_strings, unknown }
     }
 
+    /// `message` has the wide twin of the `declared` type.
     pub(super) fn message(
         &mut self,
         declared: &MessageDescriptor,
@@ -44,10 +50,9 @@ impl Transcoder {
         for field in message.unknown_fields() {
             UnknownField::note(declared.full_name(), field.number(), &mut self.unknown);
         }
-        let integer = |number| match message.get_field_by_number(number).as_deref() {
-            Some(Value::I64(wide)) => *wide,
-            Some(Value::I32(narrow)) => i64::from(*narrow),
-            _ => unreachable!("the fields of well-known types were checked"),
+        let integer = |number| {
+            let value = message.get_field_by_number(number).and_then(|value| value.as_i64());
+            value.expect("the fields of well-known types were checked")
         };
         match Form::of(declared) {
             Form::Timestamp => push_timestamp(integer(1), integer(2), &mut self.json)?,
@@ -67,7 +72,9 @@ impl Transcoder {
                 self.json.push(b'{');
                 for field in fields(declared) {
                     push_name(field.name(), &mut self.json);
+                    self.numbers.push(field.number());
                     self.field(&field, message, storage).map_err(|fault| fault.within(field.name()))?;
+                    self.numbers.pop();
                 }
                 self.json.push(b'}');
             }
@@ -82,7 +89,8 @@ impl Transcoder {
         message: &DynamicMessage,
         storage: Storage,
     ) -> Result<(), Fault> {
-        if field.supports_presence() && !message.has_field_by_number(field.number()) {
+        let is_nullable = field.supports_presence() || self.null_strings.contains(&self.numbers);
+        if is_nullable && !message.has_field_by_number(field.number()) {
             self.json.extend(b"null");
             return Ok(());
         }
@@ -105,7 +113,7 @@ impl Transcoder {
             (ValueType::Message(declared), Value::Message(message)) => {
                 self.message(declared, message, storage)?;
             }
-            _ => push_scalar(declared, value, &mut self.json),
+            _ => push_scalar(declared, value, &mut self.json)?,
         }
         self.check_length()
     }
@@ -117,8 +125,9 @@ impl Transcoder {
         entries: &HashMap<MapKey, Value>,
         storage: Storage,
     ) -> Result<(), Fault> {
-        let (_, value_field) = map_entry(field).expect("the field is a map");
-        let sorted: BTreeMap<_, _> = entries.iter().map(|(key, value)| (map_key(key), value)).collect();
+        let (key_field, value_field) = map_entry(field).expect("the field is a map");
+        let sorted = entries.iter().map(|(key, value)| Ok((map_key(&key_field.kind(), key)?, value)));
+        let sorted = sorted.collect::<Result<BTreeMap<_, _>, Fault>>()?;
         let is_object = storage == Storage::Json;
         self.json.push(if is_object { b'{' } else { b'[' });
         for (key, value) in sorted {

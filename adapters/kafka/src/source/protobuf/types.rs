@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use prost_reflect::prost::Message as _;
+use prost_reflect::prost_types::field_descriptor_proto::Type;
 use prost_reflect::prost_types::{DescriptorProto, FileDescriptorSet};
 use prost_reflect::{DescriptorPool, FieldDescriptor, Kind as ValueType, MessageDescriptor};
 use xxhash_rust::xxh3::Xxh3;
@@ -10,6 +11,8 @@ use xxhash_rust::xxh3::Xxh3;
 /// The types of a descriptor set, as `protoc` and `buf` write it.
 pub(super) struct Types {
     pub(super) pool: DescriptorPool,
+    /// The same types with 64 bits for each varint. The library would silently cut a value that is too wide for its field.
+    wide: DescriptorPool,
     /// The files that use editions, whose features change the presence and the encoding of fields.
     unsupported: HashSet<String>,
 }
@@ -54,7 +57,14 @@ impl Types {
             file.extension.clear();
             each_message(&mut file.message_type, &|message| message.extension.clear());
         }
-        Ok(Self { pool: pool_of(set)?, unsupported })
+        let pool = pool_of(set)?;
+        let mut wide = FileDescriptorSet { file: pool.file_descriptor_protos().cloned().collect() };
+        wide.file.iter_mut().for_each(|file| each_message(&mut file.message_type, &widen));
+        Ok(Self { pool, wide: pool_of(wide)?, unsupported })
+    }
+
+    pub(super) fn widened(&self, message: &MessageDescriptor) -> MessageDescriptor {
+        self.wide.get_message_by_name(message.full_name()).expect("both pools have the same messages")
     }
 
     /// Checks these messages and all types within them, and returns a hash of their definitions.
@@ -145,6 +155,19 @@ fn has_usual_fields(message: &MessageDescriptor) -> bool {
         || DescriptorPool::global()
             .get_message_by_name(message.full_name())
             .is_some_and(|usual| outline(&usual) == outline(message))
+}
+
+fn widen(message: &mut DescriptorProto) {
+    for field in &mut message.field {
+        let wide = match field.r#type() {
+            Type::Int32 | Type::Enum => Type::Int64,
+            Type::Uint32 => Type::Uint64,
+            Type::Sint32 => Type::Sint64,
+            _ => continue,
+        };
+        field.set_type(wide);
+        (field.type_name, field.default_value) = (None, None);
+    }
 }
 
 fn each_message(messages: &mut [DescriptorProto], change: &impl Fn(&mut DescriptorProto)) {

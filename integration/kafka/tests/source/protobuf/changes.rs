@@ -187,13 +187,8 @@ pub(crate) fn protobuf_enums_grow_but_keep_their_numbers(site: &Site) -> Result<
     shop.reaches_decoded()
 }
 
-pub(crate) fn protobuf_names_another_type_and_a_removed_raw_field(site: &Site) -> Result<()> {
-    const WARNING: &str = "the message indexes [0] in its framing, but shop.v1.Item has [1]";
+pub(crate) fn protobuf_names_a_removed_raw_field(site: &Site) -> Result<()> {
     let mut shop = Shop::open(site)?;
-    ensure!(!shop.service.log().contains("message indexes"), "{}", shop.service.log());
-    send(&shop.topic, &Written::plain("1"), Some(&shop.oracle.value("shop.v1.Size", "", "header")?))?;
-    shop.service.logs(WARNING)?;
-
     shop.service.start(&format!("{PROTOBUF}raw_field = 'proto'\n{KEY}"))?;
     shop.service.until(Duration::from_millis(300), || {
         contains(&shop.service.run(&["schema", "./data"])?, &["  proto "])

@@ -42,7 +42,7 @@ pub(crate) fn protobuf_settings_are_named_at_startup_and_by_the_check(site: &Sit
         (with("key_messages = ['Item=shop.v1.Tags']"), ["kafka.key_messages", "cannot be part of a key"]),
         (with("key_messages = ['Item=shop.v1.Item']\nkey_format = 'int'"), ["kafka.key_format", "no effect"]),
         (with("raw_field = 'inStock'"), ["kafka.raw_field", "already has the field in_stock"]),
-        (with("registry = 'http://127.0.0.1:1'"), ["kafka.registry", "only for Avro"]),
+        (with("accept_schemas = ['latest']"), ["kafka.accept_schemas", "expected the id or the GUID"]),
         (with("envelope = 'debezium'"), ["kafka.envelope", "not supported with Protobuf"]),
         (instead("'protobuf'", "'json'"), ["kafka.descriptor_set", "only for Protobuf"]),
     ] {

@@ -4,6 +4,7 @@ mod changes;
 mod mistakes;
 mod oracle;
 mod values;
+mod writers;
 
 use anyhow::{Context, Result};
 pub(crate) use changes::*;
@@ -11,6 +12,7 @@ use hollowcast_kafka_trials::Service;
 pub(crate) use mistakes::*;
 use serde_json::Value;
 pub(crate) use values::*;
+pub(crate) use writers::*;
 
 const ITEM: &str = "shop.v1.Item";
 pub(crate) const PROTOBUF: &str =

@@ -10,6 +10,7 @@ import math
 import random
 import struct
 import sys
+import uuid
 from pathlib import Path
 from typing import Any
 
@@ -68,7 +69,7 @@ class Oracle:
         headers: list[tuple[str, bytes]] = []
         framed = bare
         if framing != "bare":
-            settings = {"schema.id.serializer": FRAMINGS[framing], "subject.name.strategy": topic_subject_name_strategy}
+            settings = {"schema.id.serializer": with_fixed_ids(FRAMINGS[framing]), "subject.name.strategy": topic_subject_name_strategy}
             registry = SchemaRegistryClient.new_client({"url": "mock://"})
             context = SerializationContext("topic", MessageField(part), headers)
             framed = ProtobufSerializer(type(message), registry, settings)(message, context)
@@ -84,6 +85,16 @@ class Oracle:
 
     def _new(self, name: str) -> Any:
         return message_factory.GetMessageClass(self.pool.FindMessageTypeByName(name))()
+
+
+def with_fixed_ids(framing: Any) -> Any:
+    """The mock of the registry would invent another GUID for each message."""
+
+    def frame(payload: bytes, context: Any, schema_id: Any) -> Any:
+        schema_id.id, schema_id.guid = 1, uuid.UUID(int=1)
+        return framing(payload, context, schema_id)
+
+    return frame
 
 
 def is_map(field: Any) -> bool:

@@ -12,6 +12,8 @@ use serde_json::{Value, from_value, json};
 
 /// No prefix, a prefix with an id or a GUID, and the GUID in a header.
 pub(super) const FRAMINGS: [&str; 4] = ["bare", "id", "guid", "header"];
+/// Accepts both the id and the GUID that these framings have.
+pub(super) const BOTH_IDS: &str = "accept_schemas = [1, '00000000-0000-0000-0000-000000000001']\n";
 
 pub(super) struct Oracle {
     python: Child,

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use hollowcast_kafka_trials::{Service, Topic, protoc};
 use serde_json::{Value, json};
 
-use super::oracle::{FRAMINGS, Oracle, Written, send};
+use super::oracle::{BOTH_IDS, FRAMINGS, Oracle, Written, send};
 use super::{ITEM, PROTOBUF, file, newest_version};
 use crate::{KEY, Site, contains};
 
@@ -40,7 +40,7 @@ pub(crate) fn protobuf_records_equal_those_of_googles_decoder(site: &Site) -> Re
     let ((topic, mut service), mut oracle) = (site.open(2, &[])?, Oracle::start()?);
     std::fs::write(service.folder().join("legacy.proto"), include_str!("legacy.proto"))?;
     oracle.compile(&service, include_str!("all_types.proto"))?;
-    let settings = format!("{PROTOBUF}raw_field = 'proto'\n{KEY}");
+    let settings = format!("{PROTOBUF}{BOTH_IDS}raw_field = 'proto'\n{KEY}");
     let mut expected = BTreeMap::new();
     let put = |oracle: &mut Oracle, expected: &mut BTreeMap<_, _>, value: Written| {
         let record = oracle.read(ITEM, &value.bare, Some("proto"))?;
@@ -134,12 +134,12 @@ pub(crate) fn protobuf_keys_identify_records_and_tombstones(site: &Site) -> Resu
     for ((key, value), framing) in keys.into_iter().zip(values).zip(FRAMINGS) {
         send(&topic, &oracle.key(KEY_TYPE, key, framing)?, Some(&oracle.value(ITEM, value, framing)?))?;
     }
-    service.start(&format!("{PROTOBUF}invalid = 'skip'\n{KEY}"))?;
+    service.start(&format!("{PROTOBUF}{BOTH_IDS}invalid = 'skip'\n{KEY}"))?;
     service.logs("for a Protobuf message, set kafka.key_messages")?;
 
     let service = &mut Service::new(&site.program, &[("Item", &topic)])?;
     oracle.compile(service, &item("string shop = 1; int64 id = 2;"))?;
-    let settings = format!("{PROTOBUF}key_messages = ['Item={KEY_TYPE}']");
+    let settings = format!("{PROTOBUF}{BOTH_IDS}key_messages = ['Item={KEY_TYPE}']");
     service.start(&settings)?;
     let record = |shop: &str, id: u32, count: u32| json!({"shop": shop, "id": id, "count": count});
     service.reaches(
@@ -200,4 +200,22 @@ pub(crate) fn protobuf_example_of_the_guide_leads_to_a_lookup(site: &Site) -> Re
     let toaster = service.run(&find[1..])?;
     ensure!(toaster.parse::<Value>()? == json!({"id": "p2", "name": "Toaster", "in_stock": false}));
     contains(section, &[toaster.trim()])
+}
+
+/// An unset string is `""` in proto3, which is no UUID or number, so one such message stopped the feed.
+pub(crate) fn protobuf_strings_that_are_absent_are_null_in_declared_columns(site: &Site) -> Result<()> {
+    const UUID: &str = "123e4567-e89b-42d3-a456-426614174000";
+    let ((topic, mut service), mut oracle) = (site.open(1, &[])?, Oracle::start()?);
+    let item =
+        "message Item { string id = 1; string parent = 2; string note = 3; repeated Offer offers = 4; }";
+    oracle
+        .compile(&service, &file(&format!("{item} message Offer {{ string day = 1; string note = 2; }}")))?;
+    topic.put(
+        "a",
+        oracle.value(ITEM, format!("parent: '{UUID}' offers {{ day: '2026-03-04' }}"), "bare")?.bytes,
+    )?;
+    topic.put("b", oracle.value(ITEM, "offers {}", "bare")?.bytes)?;
+    service.start(&format!("{PROTOBUF}{KEY}\ncolumns = ['parent=uuid', 'offers[].day=date']"))?;
+    let first = json!({"id": "a", "parent": UUID, "note": "", "offers": [{"day": "2026-03-04", "note": ""}]});
+    service.reaches("Item", json!([first, {"id": "b", "note": "", "offers": [{"day": null, "note": ""}]}]))
 }
