@@ -82,6 +82,7 @@ impl Properties {
                 java::translate(given)?.iter().for_each(|it| all.fill(&it.name, &it.value));
             }
         }
+        let has_protocol = all.get("security.protocol").is_some();
         if all.0.keys().any(|name| name.starts_with("sasl.oauthbearer.token.")) {
             all.fill("security.protocol", "sasl_ssl");
             all.fill("sasl.mechanism", "OAUTHBEARER");
@@ -95,18 +96,17 @@ impl Properties {
             all.fill("security.protocol", "sasl_plaintext");
             all.fill("sasl.mechanism", "PLAIN");
         }
-        if !all.uses("ssl")
-            && ["ssl.ca.location", "ssl.ca.pem", "ssl.key.location", "ssl.keystore.location"]
-                .iter()
-                .any(|name| all.get(name).is_some())
-        {
-            warn("certificates are set, but Kafka is used without TLS; set `security.protocol` to SSL or SASL_SSL".to_owned());
-        }
         DEFAULTS.iter().for_each(|(name, value)| all.fill(name, value));
         all.fill_times();
         all.check_mechanism()?;
         for name in FILES {
             all.file(name)?;
+        }
+        let certificates = ["ssl.ca.location", "ssl.ca.pem", "ssl.key.location", "ssl.keystore.location"];
+        if !has_protocol && !all.uses("ssl") && certificates.iter().any(|name| all.get(name).is_some()) {
+            return Err("certificates are set, but Kafka would be used without TLS; set `security.protocol` to SSL or \
+                        SASL_SSL, or to PLAINTEXT or SASL_PLAINTEXT if they are only for a schema registry"
+                .to_owned());
         }
         Ok(all)
     }

@@ -206,7 +206,12 @@ fn unknown_lines_of_a_file_get_a_warning_without_secrets() {
         warnings[0].contains("`sasl.pasword` in line 3") && !warnings.concat().contains("secret"),
         "{warnings:?}"
     );
-    assert!(load("ssl.ca.pem=a", "").unwrap().1[0].contains("without TLS"));
+}
+
+#[test]
+fn certificates_need_a_stated_protocol() {
+    assert!(load("ssl.ca.pem=a", "").err().unwrap().contains("without TLS"));
+    assert!(load("ssl.ca.pem=a", "security.protocol=PLAINTEXT").unwrap().1.is_empty());
 }
 
 #[test]
@@ -215,7 +220,7 @@ fn a_jks_file_is_refused_with_the_command_that_converts_it() {
     let line = |store| format!("ssl.{store}.location={}", jks.path().display());
     assert!(load(&line("truststore"), "").err().unwrap().contains("keytool -list -rfc"));
     assert!(load(&line("keystore"), "").err().unwrap().contains("keytool -importkeystore"));
-    assert!(load(&line("truststore"), "ssl.ca.location=probe").is_ok());
+    assert!(load(&line("truststore"), "security.protocol=SSL&ssl.ca.location=probe").is_ok());
 }
 
 #[test]
