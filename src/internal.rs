@@ -225,6 +225,13 @@ pub mod schema {
         pub use crate::schema::logical::address::{parse_ip, parse_network};
     }
 
+    pub mod extension {
+        pub use crate::schema::extension::wanted::{
+            WantedField, WantedSchema, WantedStep, WantedType, within,
+        };
+        pub use crate::schema::extension::{Extended, extended};
+    }
+
     pub mod infer {
         pub use crate::schema::infer::messages::infer_from_messages;
         pub use crate::schema::infer::rejection::Rejection;

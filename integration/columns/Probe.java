@@ -43,6 +43,9 @@ public final class Probe {
     record NullablePrice(long id, String title, Long price, Long stock, Size size) { }
     record RequiredStock(long id, String title, long price, long stock, Size size) { }
     record FloatPrice(long id, String title, double price, Long stock, Size size) { }
+    record SmallPrice(long id, String title, int price, Long stock, Size size) { }
+    record SnakeCase(long id, String title, long price, Long stock, Size size, long unit_price) { }
+    record CamelCase(long id, String title, long price, Long stock, Size size, long unitPrice) { }
 
     // The programs of model.py.
     interface Shop { record Item(String title, Long price, Long stock) { } }
@@ -131,6 +134,7 @@ public final class Probe {
             String text = value.results().findFirst().orElseThrow().group(1);
             values.add(text.equals("null") ? null : switch (member.getType().getSimpleName()) {
                 case "long", "Long" -> Long.valueOf(text);
+                case "int" -> Integer.valueOf(text);
                 case "double" -> Double.valueOf(text);
                 case "String" -> text;
                 default -> decode(member.getType(), json);

@@ -6,7 +6,7 @@ from typing import Any
 
 from model import PROGRAMS, Column, Record, size
 
-TYPES = {"Int64": int, "Float64": float, "Text": str}
+TYPES = {"Int32": int, "Int64": int, "Float64": float, "Text": str}
 
 
 @functools.cache

@@ -11,7 +11,8 @@ WRITERS = ("JSON", "from", "Python", "Rust", "Go", "Java")
 STRICT = ("JSON", "from", "Python")
 WIDENING = ("JSON", "Python")
 # All others fit the types that any writer has stored.
-NARROW_SHAPES = [shape for shape in SHAPES if shape not in ("NullablePrice", "FloatPrice")]
+UNFIT_SHAPES = ("NullablePrice", "FloatPrice", "SmallPrice", "SnakeCase", "CamelCase")
+NARROW_SHAPES = [shape for shape in SHAPES if shape not in UNFIT_SHAPES]
 STEPS = 8
 
 

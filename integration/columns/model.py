@@ -43,6 +43,9 @@ SHAPES = {
     "NullablePrice": (ID, TITLE, replace(PRICE, is_nullable=True), STOCK, SIZE),
     "RequiredStock": (ID, TITLE, PRICE, replace(STOCK, is_nullable=False), SIZE),
     "FloatPrice": (ID, TITLE, replace(PRICE, type="Float64"), STOCK, SIZE),
+    "SmallPrice": (ID, TITLE, replace(PRICE, type="Int32"), STOCK, SIZE),
+    "SnakeCase": (ID, TITLE, PRICE, STOCK, SIZE, replace(PRICE, name="unit_price")),
+    "CamelCase": (ID, TITLE, PRICE, STOCK, SIZE, replace(PRICE, name="unitPrice")),
 }
 
 # The fields that each reading program names. The probes for Rust and Java have a type for each program.
@@ -59,7 +62,7 @@ PROGRAMS = {
 GENERATED = {"generated": "Int64 required", "nullable": "Int64 optional"}
 
 IDS = (1, 2)
-NUMBERS = ("price", "cost", "stock", "quota", "width", "depth")
+NUMBERS = ("price", "cost", "stock", "quota", "width", "depth", "unit_price", "unitPrice")
 
 
 def records_of(columns: tuple[Column, ...], serial: int) -> list[Record]:

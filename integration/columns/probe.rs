@@ -78,6 +78,9 @@ shapes! {
     NullablePrice { #[hollowcast(key)] id: i64, title: String, price: Option<i64>, stock: Option<i64>, size: Size }
     RequiredStock { #[hollowcast(key)] id: i64, title: String, price: i64, stock: i64, size: Size }
     FloatPrice { #[hollowcast(key)] id: i64, title: String, price: f64, stock: Option<i64>, size: Size }
+    SmallPrice { #[hollowcast(key)] id: i64, title: String, price: i32, stock: Option<i64>, size: Size }
+    SnakeCase { #[hollowcast(key)] id: i64, title: String, price: i64, stock: Option<i64>, size: Size, unit_price: i64 }
+    CamelCase { #[hollowcast(key)] id: i64, title: String, price: i64, stock: Option<i64>, size: Size, #[serde(rename = "unitPrice")] unit_price: i64 }
 }
 
 programs! {

@@ -25,6 +25,9 @@ var shapes = map[string]func(records []string) producer.Option{
 	"NullablePrice":  all[nullablePrice],
 	"RequiredStock":  all[requiredStock],
 	"FloatPrice":     all[floatPrice],
+	"SmallPrice":     all[smallPrice],
+	"SnakeCase":      all[snakeCase],
+	"CamelCase":      all[camelCase],
 }
 
 func all[T any](records []string) producer.Option {
@@ -194,4 +197,25 @@ type floatPrice struct {
 	Price float64  `json:"price"`
 	Stock *int64   `json:"stock"`
 	Size  size     `json:"size"`
+}
+
+type smallPrice struct {
+	_     struct{} `hollowcast:"name=Item"`
+	ID    int64    `json:"id" hollowcast:"key"`
+	Title string   `json:"title"`
+	Price int32    `json:"price"`
+	Stock *int64   `json:"stock"`
+	Size  size     `json:"size"`
+}
+
+type snakeCase struct {
+	_ struct{} `hollowcast:"name=Item"`
+	base
+	UnitPrice int64 `json:"unit_price"`
+}
+
+type camelCase struct {
+	_ struct{} `hollowcast:"name=Item"`
+	base
+	UnitPrice int64 `json:"unitPrice"`
 }

@@ -38,6 +38,17 @@ class Publish:
 
 
 @dataclass
+class Refuse:
+    """Consent to a loss does not allow the shape, and the refusal names the stored field."""
+
+    shape: str
+    unfilled: str = ""
+
+    def run(self, trial: Trial, writer: str) -> None:
+        trial.expect(not trial.publish(writer, self.shape, "allow-missing"), f"{self.shape} passes")
+
+
+@dataclass
 class Fill:
     """Publishes `Base` from a source in which the column of a field has another name."""
 
@@ -62,7 +73,7 @@ class Rollback:
 @dataclass
 class Row:
     name: str
-    steps: list[Publish | Fill | Rollback]
+    steps: list[Publish | Refuse | Fill | Rollback]
     writers: tuple[str, ...] = WRITERS
 
     def run(self, trial: Trial, writer: str) -> None:
@@ -123,6 +134,8 @@ TABLE = [
         ],
         NESTING,
     ),
+    Row("a smaller integer fits", [Publish("SmallPrice"), Publish("Base")], (*FILES, *TYPED)),
+    Row("respell a column", [Publish("SnakeCase"), Refuse("CamelCase")], ("from", *TYPED)),
     Row("a column is no longer nullable", [Publish("RequiredStock"), Publish("Base")]),
     Row(
         "roll back to before a column",
@@ -179,12 +192,8 @@ TABLE = [
         ],
     ),
     Row(
-        "difference: Rust adds nullable numbers, so it only warns when an older program drops one",
-        [
-            Publish("WithQuota"),
-            Publish("Base", "quota", TYPED_WARN | allow_missing(*DECLARING)),
-            Publish("Base", "quota"),
-        ],
+        "an older program drops an added number",
+        [Publish("WithQuota"), Publish("Base", "quota", ALL_REFUSE), Publish("Base", "quota")],
     ),
     Row(
         "difference: only typed writers store numbers that cannot become nullable",

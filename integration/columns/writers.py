@@ -128,7 +128,9 @@ class From(Writer):
     def publish(self, input: Input) -> Outcome:
         self.copies += 1
         staging = self.dataset.with_name(f"staging-{self.copies}")
-        staged = Python(self.site, staging).publish(replace(input, options=()))
+        # Inference has no small integers.
+        stager = Go if input.shape == "SmallPrice" else Python
+        staged = stager(self.site, staging).publish(replace(input, options=()))
         assert staged.is_published, staged.said
         return self.site.outcome("publish", self.url, f"--from={staging}", *input.flags())
 
@@ -177,7 +179,7 @@ class Spark(Python):
 
 
 def spark_type(columns: tuple[Column, ...]) -> str:
-    names = {"Int64": "bigint", "Float64": "double", "Text": "string"}
+    names = {"Int32": "int", "Int64": "bigint", "Float64": "double", "Text": "string"}
     members = (
         f"{column.name}: {spark_type(column.members) if column.members else names[column.type]}"
         + ("" if column.is_nullable else " NOT NULL")

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use super::extension::Lacking;
 use super::plan::{Form, Node, Plan, REPLACE};
 use super::private::Mapped;
 use super::scalar::{problem, within};
@@ -16,21 +17,9 @@ impl Plan {
     /// Finds the fields of `own` in a record type. Fails if the schema alone shows that its records cannot be read.
     pub(crate) fn new(schema: &Arc<Schema>, stored: &RecordType, own: &Description) -> Mapped<Self> {
         let key: Vec<_> = stored.key.iter().map(|path| schema.holder(stored.structure, path)).collect();
-        let mut binder = Binder {
-            schema,
-            own,
-            key: key.iter().map(|(_, field)| *field).collect(),
-            members: Vec::new(),
-            known: HashMap::new(),
-            used: BTreeMap::new(),
-            enums: HashSet::new(),
-            claimed: HashSet::new(),
-            collectors: Vec::new(),
-            is_in_tagged_variant: false,
-        };
-        let place = Node::element(Type::Struct(stored.structure), None);
-        let root = binder.bind(Shape::Struct((own.fields)()), Node { is_group: true, ..place });
-        let root = root.map_err(|error| within(error, own.name))?;
+        let mut binder =
+            Binder { key: key.iter().map(|(_, field)| *field).collect(), ..Binder::new(schema, own) };
+        let root = binder.record(stored)?;
         binder.refuse_unclaimed_fields()?;
         let key: Vec<_> = key.into_iter().map(|(parent, field)| Node::field(schema, parent, field)).collect();
         let declared: Vec<_> = own.key.iter().map(|at| &binder.members[0][*at].name).collect();
@@ -65,9 +54,32 @@ pub(super) struct Binder<'s> {
     pub(super) collectors: Vec<(StructIndex, &'static str)>,
     /// Whether the data of a tagged variant is being bound.
     pub(super) is_in_tagged_variant: bool,
+    /// While a schema is being extended, the members that its structs and groups lack.
+    pub(super) lacking: Option<Vec<Lacking>>,
 }
 
-impl Binder<'_> {
+impl<'s> Binder<'s> {
+    pub(super) fn new(schema: &'s Schema, own: &'s Description) -> Self {
+        Self {
+            schema,
+            own,
+            key: Vec::new(),
+            members: Vec::new(),
+            known: HashMap::new(),
+            used: BTreeMap::new(),
+            enums: HashSet::new(),
+            claimed: HashSet::new(),
+            collectors: Vec::new(),
+            is_in_tagged_variant: false,
+            lacking: None,
+        }
+    }
+
+    pub(super) fn record(&mut self, stored: &RecordType) -> Mapped<Node> {
+        let place = Node { is_group: true, ..Node::element(Type::Struct(stored.structure), None) };
+        self.bind(Shape::Struct((self.own.fields)()), place).map_err(|error| within(error, self.own.name))
+    }
+
     pub(super) fn bind(&mut self, shape: Shape, mut node: Node) -> Mapped<Node> {
         let schema = self.schema;
         node.form = match (&shape, &node.value_type) {
@@ -123,6 +135,12 @@ impl Binder<'_> {
                 });
                 let key = Node { is_exact: false, is_exact_if_selected: false, ..key };
                 Form::Object(key.into(), fields.collect::<Mapped<_>>()?)
+            }
+            (Shape::Struct(own) | Shape::Tuple(own) | Shape::Enum(own), Type::Struct(index))
+                if self.lacking.is_some() =>
+            {
+                self.note_lacking(own, matches!(shape, Shape::Enum(_)), *index)?;
+                Form::Missing
             }
             (Shape::Struct(own) | Shape::Tuple(own), Type::Struct(index)) => self.structure(own, *index)?,
             (Shape::Enum(own), Type::Struct(index)) => match self.tagged(own, *index)? {
@@ -262,7 +280,7 @@ impl Binder<'_> {
         })
     }
 
-    fn member(&mut self, member: &Member, place: Node) -> Mapped<Node> {
+    pub(super) fn member(&mut self, member: &Member, place: Node) -> Mapped<Node> {
         self.bind((member.shape)(), place).map_err(|error| within(error, member.name))
     }
 

@@ -1,166 +1,127 @@
-//! Adds to a stored schema what it lacks of a Rust type. Stored fields never change.
+//! Describes the fields that a Rust type needs beyond those of a stored schema. Stored fields keep their types.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
-use super::binder::is_number;
-use super::plan::REPLACE;
+use super::binder::Binder;
+use super::plan::{Node, REPLACE};
 use super::private::Mapped;
 use super::scalar::{problem, within};
 use super::shape::{Compound, Description, Member, Origin, SOME, Shape};
 use crate::error::Result;
-use crate::schema::MemberDeclaration::{self as Declared, Field, Group, Union};
-use crate::schema::declaration::MemberInternals;
-use crate::schema::infer::{field_name, struct_name};
-use crate::schema::{
-    CollectionDeclaration, DeclaredType, Logical, Schema, SchemaDeclaration, StructIndex, Type, limits,
-};
+use crate::schema::extension::extended;
+use crate::schema::extension::wanted::{WantedField, WantedSchema, WantedStep, WantedType};
+use crate::schema::infer::struct_name;
+use crate::schema::{CollectionDeclaration, DeclaredType, Logical, Schema, StructIndex, Type, limits};
 
 /// Returns the schema with which a producer continues `stored`: that of the type `own`, and of the types in `others`.
 pub fn continued(stored: &Schema, own: &Description, others: &Schema) -> Result<Schema> {
-    let mut extension = Extension { schema: stored.to_declaration(), ..Extension::default() };
-    let name = match stored.find_type(own.name) {
-        Some(index) => stored.structure(stored.record_type(index).structure).name.clone(),
-        None => {
-            extension.schema.add_type(own.name, &own.names(own.key), Vec::new());
-            own.name.to_owned()
-        }
+    let mut new = NewFields { wanted: WantedSchema::of(stored), ..NewFields::default() };
+    let remedy = if let Some(index) = stored.find_type(own.name) {
+        let mut binder = Binder::new(stored, own);
+        binder.lacking = Some(Vec::new());
+        binder.record(stored.record_type(index))?;
+        binder.lacking.into_iter().flatten().try_for_each(|lacking| new.add_to_stored(stored, &lacking))?;
+        format!(", or {REPLACE}")
+    } else {
+        let (name, key) = (own.name.to_owned(), own.names(own.key).into_iter().map(str::to_owned).collect());
+        new.wanted.structs.entry(name.clone()).or_default();
+        new.open.push((name.clone(), Shape::Struct((own.fields)())));
+        new.wanted.tables.push(WantedType { structure: name.clone(), name, key, omitted: Vec::new() });
+        String::new()
     };
-    extension.open.push((name, Shape::Struct((own.fields)())));
-    extension.extend_all()?;
-    let mut schema = Schema::from_declaration(&extension.schema)?.with_labels(&stored.labels);
-    for (owner, path, label) in extension.labels {
-        let index = schema.structs().iter().position(|known| known.name == owner).expect("it was declared");
-        schema.set_logical(StructIndex(index as u32), &path, label)?;
+    while let Some((name, shape)) = new.open.pop() {
+        new.owner = name;
+        new.fill(shape).map_err(|error| within(error, &new.owner))?;
     }
+    let schema =
+        extended(stored, &new.wanted).map_err(|reasons| problem(reasons.join("; ") + &remedy))?.schema;
     Ok(schema.with_types(|name| name == own.name || others.find_type(name).is_some())?)
 }
 
+/// A member that a stored struct or group lacks.
+#[derive(Clone)]
+pub(super) struct Lacking {
+    holder: StructIndex,
+    member: Member,
+    is_in_union: bool,
+}
+
+impl Binder<'_> {
+    /// Notes the members of `own` that a stored struct or group lacks, and follows the others.
+    pub(super) fn note_lacking(&mut self, own: &Compound, is_enum: bool, holder: StructIndex) -> Mapped {
+        if self.known.insert((own.origin, holder), 0).is_some() {
+            return Ok(());
+        }
+        let (schema, parent, members) = (self.schema, self.schema.structure(holder), own.flattened()?);
+        let stored = |member: &Member| {
+            member.names().find_map(|name| parent.fields.iter().find(|it| it.shown_name() == name))
+        };
+        let is_in_union = is_enum && parent.discriminant_offset.is_some();
+        if is_enum && !is_in_union && members.iter().all(|variant| stored(variant).is_none()) {
+            return Err(problem(format_args!("the stored struct has no variant of this enum; {REPLACE}")));
+        }
+        for member in members {
+            if let Some(field) = stored(&member) {
+                self.member(&member, Node::field(schema, parent, field))?;
+            } else if is_in_union || !(member.shape)().is_unit() {
+                self.lacking.get_or_insert_default().push(Lacking { holder, member, is_in_union });
+            }
+        }
+        Ok(())
+    }
+}
+
 #[derive(Default)]
-struct Extension {
-    schema: SchemaDeclaration,
-    /// The structs to extend.
+struct NewFields {
+    wanted: WantedSchema,
+    /// The new structs that have no fields yet.
     open: Vec<(String, Shape)>,
     /// The new struct of each Rust type.
     created: HashMap<Origin, String>,
-    /// The struct, the path and the logical type of new fields.
-    labels: Vec<(String, String, Logical)>,
-    /// The struct that is being extended.
+    /// The struct that takes the next field.
     owner: String,
-    /// Whether stored records lack its new fields.
-    is_stored: bool,
-    next_ordinal: u16,
 }
 
-impl Extension {
-    fn extend_all(&mut self) -> Mapped {
-        let mut done = HashSet::new();
-        while let Some((name, shape)) = self.open.pop() {
-            if compound(&shape).is_some_and(|own| !done.insert((name.clone(), own.origin))) {
-                continue;
-            }
-            let at =
-                self.schema.structs.iter().position(|known| known.name == name).expect("it was declared");
-            let mut members = std::mem::take(&mut self.schema.structs[at].members);
-            (self.owner, self.is_stored, self.next_ordinal) =
-                (name, !members.is_empty(), Declared::ordinals(&members) as u16);
-            self.extend(&mut members, "", shape).map_err(|error| within(error, &self.owner))?;
-            if members.is_empty() {
-                members.push(Declared::no_fields());
-            }
-            self.schema.structs[at].members = members;
-        }
-        Ok(())
+impl NewFields {
+    fn add_to_stored(
+        &mut self,
+        stored: &Schema,
+        Lacking { holder, member, is_in_union }: &Lacking,
+    ) -> Mapped {
+        // A group is named after its struct, and only the names of structs begin with a capital letter.
+        let parts = stored.structure(*holder).name.split('.');
+        let (owner, groups): (Vec<_>, Vec<_>) = parts.partition(|part| part.starts_with(char::is_uppercase));
+        self.owner = owner.join(".");
+        let mut all =
+            self.wanted.structs[&self.owner].iter().filter_map(|field| field.steps.get(..groups.len()));
+        let around = all.find(|steps| steps.iter().map(|step| &step.identifier).eq(&groups));
+        let around = around.expect("a group has a field").to_vec();
+        self.add(around, member.name, *is_in_union, (member.shape)())
+            .map_err(|error| within(error, &self.owner))
     }
 
-    /// Extends a struct, or its group whose path is `prefix`.
-    fn extend(&mut self, members: &mut Vec<Declared>, prefix: &str, shape: Shape) -> Mapped {
+    /// Describes the fields of a new struct.
+    fn fill(&mut self, shape: Shape) -> Mapped {
+        if matches!(shape, Shape::Optional(_)) {
+            return self.add(Vec::new(), SOME, false, shape);
+        }
         let is_enum = matches!(shape, Shape::Enum(_));
-        let own = match shape {
-            Shape::Optional(_) if members.is_empty() => {
-                members.push(self.declare(SOME, SOME, prefix, shape)?);
-                return Ok(());
-            }
-            Shape::Optional(inner) => {
-                return match &mut members[..] {
-                    [only] if only.names() == [SOME] => self.follow(only, prefix, inner()),
-                    _ => self.extend(members, prefix, inner()),
-                };
-            }
-            // The value of an entry may have any name, and an inferred map has a field for each key.
-            Shape::Map(entry) if !members.is_empty() => {
-                return members.iter_mut().try_for_each(|member| {
-                    let own = entry.members[usize::from(member.names() != ["key"])];
-                    self.follow(member, prefix, (own.shape)())
-                });
-            }
-            _ => compound(&shape).map_or(Ok(Vec::new()), Compound::flattened)?,
-        };
-        if is_enum && members.is_empty() {
-            members.push(Union { members: Vec::new() });
-        }
-        let union = members.iter().position(|member| is_enum && matches!(member, Union { .. }));
-        if is_enum && union.is_none() && own.iter().all(|variant| stored_name(members, variant).is_none()) {
-            return Err(problem(format_args!("the stored struct has no variant of this enum; {REPLACE}")));
-        }
-        for member in &own {
-            let shape = (member.shape)();
-            if let Some(stored) = stored_name(members, member).and_then(|name| find(members, name)) {
-                self.follow(stored, prefix, shape)?;
-            } else if union.is_some() || !shape.is_unit() {
-                let new = self.declare(&free_name(members, member.name, &own), member.name, prefix, shape)?;
-                match union.map(|at| &mut members[at]) {
-                    Some(Union { members }) => members.push(new),
-                    _ => members.push(new),
-                }
-            }
+        let members = compound(&shape).map_or(Ok(Vec::new()), Compound::flattened)?;
+        for member in members.iter().filter(|member| is_enum || !(member.shape)().is_unit()) {
+            self.add(Vec::new(), member.name, is_enum, (member.shape)())?;
         }
         // A union needs two members.
-        if let Some(Union { members }) = union.map(|at| &mut members[at])
-            && members.len() == 1
-        {
-            members.push(self.declare("noVariant", "noVariant", prefix, Shape::unit())?);
+        if is_enum && members.len() == 1 {
+            self.add(Vec::new(), "noVariant", true, Shape::unit())?;
         }
         Ok(())
     }
 
-    /// Extends the structs within a stored member.
-    fn follow(&mut self, member: &mut Declared, prefix: &str, shape: Shape) -> Mapped {
-        match member {
-            Field { value_type, .. } => self.follow_type(value_type, shape),
-            Group { name, members, .. } => {
-                let is_optional = Declared::are_optional(members);
-                match find(members, "value").filter(|_| is_optional) {
-                    Some(value) => self.follow(value, prefix, shape)?,
-                    None => self.extend(members, &format!("{prefix}{name}."), shape)?,
-                }
-            }
-            Union { .. } => {}
-        }
-        Ok(())
-    }
-
-    fn follow_type(&mut self, stored: &DeclaredType, shape: Shape) {
-        let is_wrapper = |name: &String| {
-            let mut structs = self.schema.structs.iter();
-            structs.any(|it| it.name == *name && it.members.iter().flat_map(Declared::names).eq([SOME]))
-        };
-        match (stored, shape) {
-            (Type::Struct(name), shape @ Shape::Optional(_)) if is_wrapper(name) => {
-                self.open.push((name.clone(), shape));
-            }
-            (_, Shape::Optional(inner)) => self.follow_type(stored, inner()),
-            (Type::List(stored), Shape::List(inner) | Shape::Set(inner)) => self.follow_type(stored, inner()),
-            (Type::List(stored), shape @ Shape::Map(_)) => self.follow_type(stored, shape),
-            (Type::Struct(name), shape) => self.open.push((name.clone(), shape)),
-            _ => {}
-        }
-    }
-
-    /// Declares a new field. In a stored struct it is optional, so that older records do not read as 0.
-    fn declare(&mut self, name: &str, shown: &str, prefix: &str, shape: Shape) -> Mapped<Declared> {
+    /// Describes a field within the groups that `steps` lead to.
+    fn add(&mut self, mut steps: Vec<WantedStep>, name: &str, is_in_union: bool, shape: Shape) -> Mapped {
         let (shape, is_optional) = match shape {
             Shape::Optional(inner) => (inner(), true),
-            other => (other, self.is_stored),
+            other => (other, false),
         };
         let sorted = match &shape {
             Shape::Set(element) => element().has_order().then_some(CollectionDeclaration::Set),
@@ -171,18 +132,14 @@ impl Extension {
             }
             _ => None,
         };
-        let (value_type, label) = self.new_type(name, shape, 0).map_err(|error| within(error, shown))?;
-        self.labels.extend(label.map(|label| (self.owner.clone(), format!("{prefix}{name}"), label)));
-        let mut member = match is_optional && (is_number(&value_type) || value_type == Type::Bool) {
-            true => Declared::optional(name, self.next_ordinal, value_type),
-            false => Declared::field(name, self.next_ordinal, value_type),
-        };
-        if let Field { collection, .. } = &mut member {
-            *collection = sorted;
-        }
-        member.set_original_name(shown);
-        self.next_ordinal += Declared::ordinals(std::slice::from_ref(&member)) as u16;
-        Ok(member)
+        let step = WantedStep { is_in_union, ..WantedStep::new(name) };
+        let (value_type, label) =
+            self.new_type(&step.identifier, shape, 0).map_err(|error| within(error, name))?;
+        steps.push(step);
+        let mut field = WantedField::new(steps, value_type);
+        (field.is_optional, field.label, field.collection) = (is_optional, label, sorted);
+        self.wanted.structs.entry(self.owner.clone()).or_default().push(field);
+        Ok(())
     }
 
     /// Returns the type and the logical type for values within so many `lists`.
@@ -235,10 +192,10 @@ impl Extension {
             return Type::Struct(name.clone());
         }
         let nested = |name: &str| format!("{}.{name}", self.owner);
-        let taken =
-            self.schema.structs.iter().map(|it| &it.name).chain(self.schema.enums.iter().map(|it| &it.name));
-        let name = nested(&struct_name(field, |name| taken.clone().any(|known| *known == nested(name))));
-        self.schema.add_struct(&name, Vec::new());
+        let is_taken =
+            |name: String| self.wanted.structs.contains_key(&name) || self.wanted.enums.contains_key(&name);
+        let name = nested(&struct_name(field, |name| is_taken(nested(name))));
+        self.wanted.structs.insert(name.clone(), Vec::new());
         self.created.extend(origin.map(|origin| (origin, name.clone())));
         self.open.push((name.clone(), shape));
         Type::Struct(name)
@@ -250,28 +207,4 @@ fn compound(shape: &Shape) -> Option<&Compound> {
         Shape::Map(own) | Shape::Struct(own) | Shape::Tuple(own) | Shape::Enum(own) => Some(own),
         _ => None,
     }
-}
-
-fn stored_name(members: &mut [Declared], own: &Member) -> Option<&'static str> {
-    own.names().find(|name| find(members, name).is_some())
-}
-
-/// Finds a member by its name in files.
-fn find<'m>(members: &'m mut [Declared], shown: &str) -> Option<&'m mut Declared> {
-    members.iter_mut().find_map(|member| match member {
-        Union { members } => find(members, shown),
-        _ => (member.names().last() == Some(&shown)).then_some(member),
-    })
-}
-
-/// Returns a name in the schema for a new field that files call `shown`.
-fn free_name(members: &[Declared], shown: &str, own: &[Member]) -> String {
-    let others = own.iter().map(|member| member.name).filter(|name| *name != shown);
-    let mut taken: HashSet<&str> = others.collect();
-    taken.extend(members.iter().flat_map(Declared::names));
-    let mut name = field_name(shown);
-    while taken.contains(name.as_str()) {
-        name.push_str("Alt");
-    }
-    name
 }

@@ -34,8 +34,9 @@
 
 #![expect(clippy::unnecessary_box_returns, reason = "a boxed error keeps the result of each field small")]
 
-// A type describes itself by a `Shape`. `extension` adds what a stored schema lacks of it, and `binder` matches both by
-// name, once for each schema. The resulting `Plan` has the offsets by which a `Source` reads and a `Target` writes.
+// A type describes itself by a `Shape`. `binder` matches that with a schema by name, once for each schema, and
+// `extension` asks for what the schema lacks. The resulting `Plan` has the offsets by which a `Source` reads and a
+// `Target` writes.
 
 mod binder;
 mod condition;

@@ -182,50 +182,21 @@ impl MemberDeclaration {
 
 /// Methods of [`MemberDeclaration`] that only Hollowcast's own crates use.
 pub trait MemberInternals: Sized {
-    /// Declares the only field of a struct whose source has none.
-    #[must_use]
-    fn no_fields() -> Self;
-
-    /// Tells whether `members` are those of an [optional group](MemberDeclaration::optional).
-    #[must_use]
-    fn are_optional(members: &[Self]) -> bool;
-
     /// Returns the number of ordinals that `members` take.
     #[must_use]
     fn ordinals(members: &[Self]) -> usize;
-
-    /// Returns the name in the schema, then that in files if it differs. A union has the names of its members.
-    #[must_use]
-    fn names(&self) -> Vec<&str>;
 
     /// Sets the name in files and output.
     fn set_original_name(&mut self, original: &str);
 }
 
 impl MemberInternals for MemberDeclaration {
-    fn no_fields() -> Self {
-        Self::field("noFields", 0, DeclaredType::Void)
-    }
-
-    fn are_optional(members: &[Self]) -> bool {
-        members.iter().flat_map(Self::names).eq(["none", "value"])
-    }
-
     fn ordinals(members: &[Self]) -> usize {
         let of_member = |member: &Self| match member {
             Self::Field { .. } => 1,
             Self::Group { members, .. } | Self::Union { members } => Self::ordinals(members),
         };
         members.iter().map(of_member).sum()
-    }
-
-    fn names(&self) -> Vec<&str> {
-        match self {
-            Self::Field { name, original_name, .. } | Self::Group { name, original_name, .. } => {
-                [name.as_str()].into_iter().chain(original_name.as_deref()).collect()
-            }
-            Self::Union { members } => members.iter().flat_map(Self::names).collect(),
-        }
     }
 
     fn set_original_name(&mut self, original: &str) {

@@ -22,6 +22,7 @@ pub(crate) mod declaration;
 mod default;
 mod equality;
 mod error;
+pub(crate) mod extension;
 pub(crate) mod field_types;
 mod file;
 pub mod infer;

@@ -45,6 +45,17 @@ fn fields_keep_their_places_whatever_the_order_of_the_lines() {
 }
 
 #[test]
+fn an_added_field_is_null_in_older_records() {
+    let sandbox = Sandbox::new();
+    items(&sandbox, ITEM, r#"{"id":1}"#, &[]).succeeds();
+    let lines = format!("{ITEM}{PRICE}field size.on Bool required\n");
+    let new = json!({"id": 2, "name": null, "price": 0.0, "size": {"on": false}});
+    publish(&sandbox, &lines, &[("--upsert=", "Item", &new.to_string())], &[]).succeeds();
+    let old = json!({"id": 1, "name": null, "price": null, "size": {"on": null}});
+    assert_eq!(exported(&sandbox, "Item"), [old, new]);
+}
+
+#[test]
 fn an_inferred_dataset_is_continued() {
     let (sandbox, record) = (Sandbox::new(), r#"{"id":1,"n":2,"a.b":"x","at":{"city":"Bonn"}}"#);
     sandbox.publish("1.jsonl", record, &["--type", "Item", "--key", "id"]).succeeds();

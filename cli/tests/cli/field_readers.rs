@@ -176,5 +176,5 @@ fn generated_code_marks_the_fields_that_are_not_filled() {
     let out = sandbox.folder().join("items");
     sandbox.run("generate go", &["--out", out.to_str().unwrap()]).succeeds();
     let code = std::fs::read_to_string(out.join("tables.go")).unwrap();
-    assert!(code.contains("field id Int32 required\nfield quota Int32 required - - - unfilled\n"), "{code}");
+    assert!(code.contains("field id Int32 required\nfield quota Int32 optional - - - unfilled\n"), "{code}");
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{dataset, promote, records, unfilled};
+use super::{dataset, path, promote, records, unfilled};
 use crate::support::{Sandbox, compiled_schema};
 
 #[test]
@@ -17,6 +17,28 @@ fn fields_in_another_order_arrive_as_a_delta() {
     );
     assert!(production.run("schema", &[]).stdout.contains(r#"logical("date")"#));
     assert_eq!(promote(&staging, &production, &[]).stdout, "unchanged, version 2\n");
+}
+
+#[test]
+fn small_numbers_and_enums_fit_and_an_added_number_is_nullable() {
+    let (staging, production) = (Sandbox::new(), dataset("1.csv", "id,kg,kind\n1,0.5,new\n", &[]));
+    let lines = "table Item Item id\nenum Kind new used\nstruct Item\nfield id Int8 required\n\
+        field kg Float32 required\nfield kind Enum(Kind) required\nfield n Int32 required\nfield at.x Bool required";
+    let record = r#"{"id":-1,"kg":0.1,"kind":"used","n":7}"#;
+    staging.publish("1.jsonl", record, &["--declare", &path(&staging, "lines", lines)]).succeeds();
+    promote(&staging, &production, &["--omit=at.x", "--include=n"]).succeeds();
+    assert_eq!(records(&production), "{'id':-1,'kg':0.1,'kind':'used','n':7}");
+    assert!(production.run("publish", &["--stored-types"]).stdout.contains("field n Int32 optional"));
+}
+
+#[test]
+fn an_added_field_of_a_schema_file_keeps_its_layout() {
+    let (staging, production) = (Sandbox::new(), dataset("1.csv", "id\n1\n", &[]));
+    let schema = r#"@0xd2f4a1c35b7e9081; using import "/hollowcast.capnp".key;
+        struct Item $key(["id"]) { id @0 :Int64; n @1 :Int32; }"#;
+    staging.publish("1.csv", "id,n\n1,7\n", &["--schema", &path(&staging, "item.capnp", schema)]).succeeds();
+    promote(&staging, &production, &[]).succeeds();
+    assert!(production.run("schema", &[]).stdout.contains("n @1 :Int32;"));
 }
 
 #[test]

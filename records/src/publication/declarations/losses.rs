@@ -16,18 +16,20 @@ impl Declarations {
             input.lacking =
                 Some(Lacking { fields: self.unwritten(&records.schema, &input.name), ..Lacking::default() });
         }
-        records.caveats.declared_types = Some(self.tables.iter().map(|table| table.name.clone()).collect());
+        records.caveats.declared_types =
+            Some(self.wanted.tables.iter().map(|table| table.name.clone()).collect());
         records.caveats.can_fill = false;
     }
 
     /// Returns the fields of a type of `schema`, and of the structs in it, that are not written.
     fn unwritten(&self, schema: &Schema, type_name: &str) -> BTreeSet<String> {
-        let table = self.tables.iter().find(|table| table.name == type_name);
+        let table = self.wanted.tables.iter().find(|table| table.name == type_name);
         let root = schema.find_type(type_name).map(|index| schema.record_type(index).structure);
         let mut open: Vec<_> = root.zip(table.map(|table| &table.structure)).into_iter().collect();
         let (mut seen, mut found) = (HashSet::new(), BTreeSet::new());
         while let Some((index, origin)) = open.pop() {
-            let Some(declared) = self.structs.get(origin).filter(|_| seen.insert((index, origin))) else {
+            let Some(declared) = self.wanted.structs.get(origin).filter(|_| seen.insert((index, origin)))
+            else {
                 continue;
             };
             for field in StoredField::of_struct(schema, index) {

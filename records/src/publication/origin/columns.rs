@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use hollowcast::internal::schema::extension::within;
 use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::{Schema, StructIndex, Type};
 
@@ -58,12 +59,6 @@ impl<'s> Matches<'s> {
 pub(super) fn is_omitted(omitted: &BTreeSet<String>, column: &str) -> bool {
     let is_within = |rest: &str| rest.is_empty() || rest.starts_with(['.', '[']);
     omitted.iter().any(|name| column.strip_prefix(name).is_some_and(is_within))
-}
-
-/// Returns the paths within the field `name` that the `omitted` ones lead to: `cost` for `offers[].cost`.
-pub(super) fn within<'o>(omitted: &[&'o str], name: &str) -> Vec<&'o str> {
-    let rest = |column: &&'o str| column.strip_prefix(name)?.trim_start_matches("[]").strip_prefix('.');
-    omitted.iter().filter_map(rest).collect()
 }
 
 /// Returns the name of the stored field that options call `column`; for a group, that of its first field.

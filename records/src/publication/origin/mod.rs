@@ -2,13 +2,13 @@
 
 mod columns;
 mod record;
-mod schema;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::producer::{Caveats, Remembered};
+use hollowcast::internal::schema::extension::{Extended, WantedSchema, extended};
 use hollowcast::internal::state::{RowComparison, Stored};
 use hollowcast::internal::unfilled::{FieldNames, FieldsByType};
 use hollowcast::internal::wire::gather;
@@ -165,17 +165,27 @@ fn next_schema(
     accept_break: bool,
 ) -> Result<(Schema, bool)> {
     let leaves_out = omitted.iter().any(|(name, column)| has_column(source, name, column).is_some());
+    // Only a schema file has ids of its own. It fixes the layout that the programs compiled from it expect.
+    let is_compiled = || source.to_declaration().structs.iter().any(|it| it.id.is_some());
     let nothing = Schema::default();
     let base = match kept.compatibility(source) {
         Compatibility::Same if !leaves_out => return Ok((kept.clone(), true)),
-        Compatibility::Extends(both) if !leaves_out => return Ok((both, true)),
+        Compatibility::Extends(both) if !leaves_out && is_compiled() => return Ok((both, true)),
         Compatibility::Break(_) if accept_break && !leaves_out => return Ok((source.clone(), true)),
         Compatibility::Break(_) if accept_break => &nothing,
         _ => kept,
     };
-    let schema =
-        schema::extended(base, source, omitted).map_err(|reasons| Mismatch::SchemaBreak { reasons })?;
-    Ok((schema, false))
+    let mut wanted = WantedSchema::of(source);
+    for table in &mut wanted.tables {
+        table.omitted.extend(omitted.get(&table.name).into_iter().flatten().cloned());
+    }
+    match extended(base, &wanted) {
+        Ok(Extended { schema, wider }) if wider.is_empty() => {
+            let has_same_layout = !leaves_out && schema.compatibility(source) == Compatibility::Same;
+            Ok((schema, has_same_layout))
+        }
+        Ok(Extended { wider: reasons, .. }) | Err(reasons) => Err(Mismatch::SchemaBreak { reasons }.into()),
+    }
 }
 
 impl Copied {

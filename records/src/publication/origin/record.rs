@@ -1,15 +1,16 @@
-//! Encodes the records of one schema by another, whose fields have the same names and types.
+//! Encodes the records of one schema by another, whose fields have the same names and hold the same values.
 
 use std::collections::BTreeSet;
 
 use hollowcast::dynamic::{DynamicList, DynamicStruct, DynamicValue};
+use hollowcast::internal::schema::extension::within;
 use hollowcast::internal::wire::{
     Pointer, PointerPosition, RecordBuilder, RecordBuilderError, StructPosition, StructReader, element_size,
 };
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
 use hollowcast::{Error, ErrorKind, Result};
 
-use super::columns::{root, within};
+use super::columns::root;
 
 /// Encodes the records of one type, in a reused buffer.
 pub(super) struct Encoder<'s> {
@@ -66,7 +67,13 @@ impl Target<'_> {
             // Most fields follow each other in both schemas.
             let mut places = (cursor..definition.fields.len()).chain(0..cursor);
             let at = places.find(|at| definition.fields[*at].shown_name() == field.shown_name());
-            let at = at.ok_or_else(|| changed(field.shown_name()))?;
+            let omitted = within(omitted, field.shown_name());
+            let at = match at {
+                Some(at) => at,
+                // A group is gone if all its fields are omitted.
+                None if !omitted.is_empty() => continue,
+                None => return Err(changed(field.shown_name())),
+            };
             let value = match value? {
                 _ if is_null_pointer(given, field) => DynamicValue::Null,
                 DynamicValue::Struct(inner) => {
@@ -74,12 +81,7 @@ impl Target<'_> {
                 }
                 value => value,
             };
-            self.field(
-                position,
-                (definition, &definition.fields[at]),
-                value,
-                &within(omitted, field.shown_name()),
-            )?;
+            self.field(position, (definition, &definition.fields[at]), value, &omitted)?;
             cursor = at + 1;
         }
         Ok(())
@@ -121,6 +123,10 @@ impl Target<'_> {
         match (value_type, value) {
             (_, DynamicValue::Null) => Ok(()),
             (_, DynamicValue::Text(text)) => self.builder.set_text(pointer, text).map_err(refused),
+            (_, DynamicValue::Enum(value)) => {
+                let name = value.name().ok_or_else(|| unnamed(value.value(), "its enum"))?;
+                self.builder.set_text(pointer, name).map_err(refused)
+            }
             (_, DynamicValue::Data(data)) => self.builder.set_data(pointer, data).map_err(refused),
             (Type::Struct(structure), DynamicValue::Struct(members)) => {
                 let StructDefinition { data_words, pointer_words, .. } = *self.schema.structure(*structure);
@@ -166,15 +172,16 @@ impl Target<'_> {
             (_, DynamicValue::Int(value)) => {
                 value.cast_unsigned() & (u64::MAX >> (64 - element_size(self.schema, value_type).bits()))
             }
+            // The digits stay, as they do in files: a cast would turn 0.1 into 0.10000000149011612.
+            (Type::Float64, DynamicValue::Float32(value)) => {
+                value.to_string().parse().unwrap_or(f64::from(value)).to_bits()
+            }
             (_, DynamicValue::Float32(value)) => value.to_bits().into(),
             (_, DynamicValue::Float64(value)) => value.to_bits(),
             (Type::Enum(index), DynamicValue::Enum(value)) => {
                 let own = self.schema.enumeration(*index);
                 let at = own.enumerants.iter().position(|name| Some(&name[..]) == value.name());
-                let problem = || {
-                    format!("the source has the value {}, which no name of {} has", value.value(), own.name)
-                };
-                at.ok_or_else(|| Error::new(ErrorKind::Invalid, problem()))? as u64
+                at.ok_or_else(|| unnamed(value.value(), &own.name))? as u64
             }
             _ => return Ok(None),
         }))
@@ -189,6 +196,13 @@ fn is_null_pointer(holder: DynamicStruct<'_>, field: &Field) -> bool {
 
 fn refused(error: RecordBuilderError) -> Error {
     Error::new(ErrorKind::Invalid, error)
+}
+
+fn unnamed(value: u16, enumeration: &str) -> Error {
+    Error::new(
+        ErrorKind::Invalid,
+        format!("the source has the value {value}, which no name of {enumeration} has"),
+    )
 }
 
 fn changed(name: &str) -> Error {
