@@ -28,6 +28,8 @@ fi
 if [ "$command" = check ]; then
     # A type check links nothing. These settings replace the build scripts of C libraries that take minutes to compile.
     for library in rdkafka zstd; do set -- --config "target.$triple.$library.skipped='yes'" "$@"; done
-    set -- --config "target.$triple.openssl.rustc-cfg=['openssl', 'ossl110', 'ossl111', 'ossl111b', 'ossl300']" "$@"
+    # OpenSSL 3.0. The crate `openssl` reads the number, and `openssl-sys` needs a name for each release up to it.
+    releases=$(printf "'ossl%s', " 101 102 102f 102h 110 110f 110g 110h 111 111b 111c 111d 300)
+    set -- --config "target.$triple.openssl.rustc-cfg=[$releases'openssl']" --config "target.$triple.openssl.version_number='30000000'" "$@"
 fi
 exec cargo-zigbuild "$command" --locked --target "$triple" "$@"

@@ -12,7 +12,7 @@
 //! 5. A *routine* copy takes its snapshot with a temporary slot, while the stream goes on. The stream then runs exactly to the snapshot, so whatever
 //!    the copy changes was missed.
 
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
 
 mod backlog;
 mod catalogue;

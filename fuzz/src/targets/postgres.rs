@@ -36,7 +36,7 @@ pub(super) fn start() -> Result<Target> {
     }))
 }
 
-/// Reads what the first line names: `string`, `passfile`, `row`, `certificate` or `list`.
+/// Reads what the first line names: `string`, `passfile` or `row`.
 pub(super) fn client(input: &[u8]) -> Result<()> {
     let (kind, rest) = labelled(input)?;
     parse_untrusted(kind, rest).context("it is refused")

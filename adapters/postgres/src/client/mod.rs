@@ -4,8 +4,6 @@
 //! itself would have to be installed beside the program.
 
 mod account;
-mod authorities;
-mod certificate;
 mod hosts;
 mod login;
 mod options;
@@ -15,7 +13,8 @@ mod result;
 mod session;
 mod socket;
 mod tls;
-mod trust;
+#[allow(unsafe_code)]
+mod unwrapped;
 
 pub(crate) use hosts::Hosts;
 pub(crate) use result::PgResult;
@@ -23,7 +22,6 @@ pub(crate) use session::Session;
 
 /// Runs one of the client's parsers, for fuzzing. It opens no connection.
 pub fn parse_untrusted(kind: &str, input: &[u8]) -> Option<()> {
-    let now = rustls::pki_types::UnixTime::since_unix_epoch(std::time::Duration::from_secs(1 << 31));
     match kind {
         "string" => options::Options::new(&parameters::Parameters::parse(str::from_utf8(input).ok()?).ok()?)
             .ok()
@@ -34,12 +32,6 @@ pub fn parse_untrusted(kind: &str, input: &[u8]) -> Option<()> {
             result.push(input.to_vec().into())?;
             (0..result.nfields()).filter_map(|column| result.get_bytes(0, column)).max().map(drop)
         }
-        "list" => certificate::RevocationList::parse(input).map(drop),
-        _ => {
-            let found = certificate::Certificate::parse(input)?;
-            let _ = (found.is_valid_at(now), found.may_issue(1), found.may_serve(), found.is_authority());
-            let _ = (found.alternative_names(), found.common_name(), found.end_point_hash());
-            Some(())
-        }
+        _ => None,
     }
 }

@@ -1,32 +1,34 @@
-//! Encrypts a connection. Files are read each time, so renewed certificates need no restart.
+//! Encrypts a connection with OpenSSL, as libpq does. Files are read each time, so renewed certificates need no restart.
 
 use std::io::ErrorKind;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Once};
+use std::pin::Pin;
+use std::sync::Once;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use bytes::BytesMut;
+use openssl::hash::MessageDigest;
+use openssl::nid::Nid;
+use openssl::pkey::PKey;
+use openssl::ssl::{
+    Ssl, SslContext, SslContextBuilder, SslFiletype, SslMethod, SslMode, SslOptions, SslRef, SslVerifyMode,
+    SslVersion,
+};
+use openssl::x509::store::{X509Lookup, X509Store, X509StoreBuilder};
+use openssl::x509::verify::X509VerifyFlags;
+use openssl::x509::{X509, X509Ref, X509VerifyResult};
 use postgres_protocol::message::frontend;
-use rustls::client::ResolvesClientCert;
-use rustls::crypto::aws_lc_rs::default_provider;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName};
-use rustls::sign::CertifiedKey;
-use rustls::version::{TLS12, TLS13};
-use rustls::{ClientConfig, SignatureScheme, SupportedProtocolVersion};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
-use tokio_rustls::TlsConnector;
+use tokio_openssl::SslStream;
 
-use super::account;
-use super::authorities::Authorities;
-use super::certificate::{Certificate, RevocationList};
 use super::parameters::Parameters;
 use super::socket::Socket;
-use super::trust::Trust;
+use super::{account, unwrapped};
 
-const PROTOCOL: &[u8] = b"postgresql";
+/// The list of protocols for ALPN: one name, after its length.
+const PROTOCOLS: &[u8] = b"\x0apostgresql";
 
 pub(super) struct TlsOptions {
     pub(super) mode: &'static str,
@@ -34,7 +36,8 @@ pub(super) struct TlsOptions {
     pub(super) certificate_mode: &'static str,
     is_direct: bool,
     sends_name: bool,
-    versions: Vec<&'static SupportedProtocolVersion>,
+    lowest_version: SslVersion,
+    highest_version: SslVersion,
     root: Option<PathBuf>,
     revoked: Option<PathBuf>,
     revoked_folder: Option<PathBuf>,
@@ -43,12 +46,6 @@ pub(super) struct TlsOptions {
     may_lack_certificate: bool,
     key: Option<PathBuf>,
     any_host_warning: Once,
-}
-
-/// The content of the files that a handshake needs.
-pub(super) struct TlsFiles {
-    authorities: Option<Authorities>,
-    key: Option<Arc<CertifiedKey>>,
 }
 
 /// What a login needs to know of the handshake.
@@ -77,7 +74,7 @@ impl TlsOptions {
         let lowest = given.choice("ssl_min_protocol_version", &["TLSv1.2", "TLSv1", "TLSv1.1", "TLSv1.3"])?;
         let highest = given.choice("ssl_max_protocol_version", &["TLSv1.3", "TLSv1.2"])?;
         ensure!(lowest <= highest, "ssl_min_protocol_version is above ssl_max_protocol_version");
-        let versions = [("TLSv1.3", &TLS13), ("TLSv1.2", &TLS12)].into_iter();
+        let version = |name| if name == "TLSv1.3" { SslVersion::TLS1_3 } else { SslVersion::TLS1_2 };
         let path = |name| given.get(name).map(PathBuf::from);
         Ok(Self {
             mode,
@@ -85,10 +82,8 @@ impl TlsOptions {
             certificate_mode: given.choice("sslcertmode", &["allow", "disable", "require"])?,
             is_direct,
             sends_name: given.get("sslsni").is_none_or(|value| value.starts_with('1')),
-            versions: versions
-                .filter(|(name, _)| (lowest..=highest).contains(name))
-                .map(|(_, version)| version)
-                .collect(),
+            lowest_version: version(lowest),
+            highest_version: version(highest),
             root: path("sslrootcert"),
             revoked: path("sslcrl"),
             revoked_folder: path("sslcrldir"),
@@ -105,17 +100,22 @@ impl TlsOptions {
         self.mode != "disable" && paths.iter().any(|path| path.is_some())
     }
 
-    pub(super) fn read_files(&self) -> Result<TlsFiles> {
-        let authorities = self.authorities()?;
-        if self.mode == "verify-ca" && authorities.as_ref().is_some_and(|trusted| trusted.roots.is_empty()) {
-            self.any_host_warning.call_once(|| {
-                tracing::warn!(
-                    "sslmode=verify-ca without sslrootcert accepts a certificate of a public authority for any host; \
-                     set sslmode=verify-full"
-                );
-            });
+    /// Returns the settings of a handshake, which then needs no file.
+    pub(super) fn read_files(&self) -> Result<SslContext> {
+        let mut context = SslContext::builder(SslMethod::tls_client())?;
+        context.set_min_proto_version(Some(self.lowest_version))?;
+        context.set_max_proto_version(Some(self.highest_version))?;
+        context.set_alpn_protos(PROTOCOLS)?;
+        // Tokio repeats a write that would block, maybe from another address.
+        context.set_mode(SslMode::ACCEPT_MOVING_WRITE_BUFFER | SslMode::ENABLE_PARTIAL_WRITE);
+        // Each message has its length, so the session notices a cut by itself.
+        context.set_options(SslOptions::IGNORE_UNEXPECTED_EOF);
+        if let Some(authorities) = self.authorities()? {
+            context.set_cert_store(authorities);
+            context.set_verify(SslVerifyMode::PEER);
         }
-        Ok(TlsFiles { authorities, key: self.certified_key()? })
+        self.add_client_certificate(&mut context)?;
+        Ok(context.build())
     }
 
     /// Asks the server for TLS.
@@ -138,45 +138,38 @@ impl TlsOptions {
         &self,
         stream: TcpStream,
         host: &str,
-        files: TlsFiles,
+        context: SslContext,
     ) -> Result<(Box<dyn Socket>, Channel)> {
-        let provider = Arc::new(default_provider());
-        let trust = Trust {
-            authorities: files.authorities,
-            host: (self.mode == "verify-full").then(|| host.to_owned()),
-            algorithms: provider.signature_verification_algorithms,
-        };
-        let identity = Arc::new(Identity { key: files.key, is_sent: AtomicBool::new(false) });
-        let mut configuration = ClientConfig::builder_with_provider(provider)
-            .with_protocol_versions(&self.versions)?
-            .dangerous()
-            .with_custom_certificate_verifier(Arc::new(trust))
-            .with_client_cert_resolver(identity.clone());
-        (configuration.enable_sni, configuration.alpn_protocols) = (self.sends_name, vec![PROTOCOL.to_vec()]);
-        let name = ServerName::try_from(host.to_owned()).unwrap_or(stream.peer_addr()?.ip().into());
-        let stream =
-            TlsConnector::from(Arc::new(configuration)).connect(name, stream).await.map_err(|error| {
-                match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
-                    Some(rustls::Error::General(reason)) => anyhow!("{reason}"),
-                    _ => anyhow!("the TLS handshake fails: {error}"),
-                }
-            })?;
-        let (_, state) = stream.get_ref();
+        let mut connection = Ssl::new(&context)?;
+        let is_domain = !host.is_empty() && !host.contains(['/', '\0']) && host.parse::<IpAddr>().is_err();
+        if self.sends_name && is_domain {
+            connection.set_hostname(host)?;
+        }
+        let mut stream = SslStream::new(connection, stream)?;
+        Pin::new(&mut stream).connect().await.map_err(|error| explained(&error, stream.ssl()))?;
+        let connection = stream.ssl();
+        let certificate = connection.peer_certificate().context("the server has sent no certificate")?;
         ensure!(
-            !self.is_direct || state.alpn_protocol() == Some(PROTOCOL),
+            self.mode != "verify-full" || names(&certificate, host),
+            "invalid peer certificate: it is not for the host {host}"
+        );
+        ensure!(
+            !self.is_direct || connection.selected_alpn_protocol() == Some(&PROTOCOLS[1..]),
             "the server does not support sslnegotiation=direct"
         );
-        let hash =
-            state.peer_certificates().and_then(|chain| Certificate::parse(chain.first()?)?.end_point_hash());
-        let channel = Channel { hash, has_sent_certificate: identity.is_sent.load(Ordering::Relaxed) };
+        let channel = Channel {
+            hash: end_point_hash(&certificate),
+            has_sent_certificate: unwrapped::has_signed(connection),
+        };
         Ok((Box::new(BufReader::new(stream)), channel))
     }
 
     /// Returns whom to trust; `None` to accept any server. As with libpq, a file of authorities counts in each mode.
-    fn authorities(&self) -> Result<Option<Authorities>> {
+    fn authorities(&self) -> Result<Option<X509Store>> {
         let is_system = self.root.as_deref() == Some(Path::new("system"));
-        let roots = match self.root.clone().or_else(|| account::in_home(".postgresql/root.crt")) {
-            Some(_) if is_system => rustls_native_certs::load_native_certs().certs,
+        let mut roots = match self.root.clone().or_else(|| account::in_home(".postgresql/root.crt")) {
+            // An OpenSSL that is compiled into the program does not know where this system keeps them.
+            Some(_) if is_system => from_der(&rustls_native_certs::load_native_certs().certs),
             Some(path) => read_certificates("sslrootcert", &path)?,
             None if self.mode.starts_with("verify-") => Vec::new(),
             None => {
@@ -202,17 +195,32 @@ impl TlsOptions {
         } else if files.is_empty() && !roots.is_empty() && !is_system {
             files.extend(account::in_home(".postgresql/root.crl"));
         }
-        let lists = files.iter().map(|path| read_revocations(path));
-        Ok(Some(Authorities { roots, revocations: lists.collect::<Result<Vec<_>>>()?.concat() }))
+        if roots.is_empty() {
+            roots = from_der(webpki_root_certs::TLS_SERVER_ROOT_CERTS);
+            if self.mode == "verify-ca" {
+                self.any_host_warning.call_once(|| {
+                    tracing::warn!(
+                        "sslmode=verify-ca without sslrootcert accepts a certificate of a public authority for any host; \
+                         set sslmode=verify-full"
+                    );
+                });
+            }
+        }
+        store_of(roots, &files).map(Some)
     }
 
-    fn certified_key(&self) -> Result<Option<Arc<CertifiedKey>>> {
+    fn add_client_certificate(&self, context: &mut SslContextBuilder) -> Result<()> {
         let path = self.certificate.clone().or_else(|| account::in_home(".postgresql/postgresql.crt"));
         let path = path.filter(|path| {
             self.certificate_mode != "disable" && !(self.may_lack_certificate && is_missing(path))
         });
-        let Some(path) = path else { return Ok(None) };
-        let chain = read_certificates("sslcert", &path)?;
+        let Some(path) = path else { return Ok(()) };
+        let mut chain = read_certificates("sslcert", &path)?;
+        let own = chain.remove(0);
+        context
+            .set_certificate(&own)
+            .with_context(|| format!("OpenSSL refuses the sslcert {}", path.display()))?;
+        chain.into_iter().try_for_each(|issuer| context.add_extra_chain_cert(issuer))?;
         let path = self.key.clone().or_else(|| account::in_home(".postgresql/postgresql.key"));
         let path = path.context("the client certificate has no key; set sslkey")?;
         let (content, shown) = (account::read_private("sslkey", &path)?, path.display());
@@ -220,61 +228,103 @@ impl TlsOptions {
             !String::from_utf8_lossy(&content).contains("ENCRYPTED"),
             "the sslkey {shown} is encrypted, and sslpassword is not supported; decrypt it with openssl pkey"
         );
-        let key = PrivateKeyDer::from_pem_slice(&content).ok().or_else(|| content.try_into().ok());
-        let key = key.and_then(|key| default_provider().key_provider.load_private_key(key).ok());
-        let key = key.with_context(|| {
-            format!("the sslkey {shown} is no key for RSA from 2048 bits, ECDSA or Ed25519")
-        })?;
-        // rustls would compare them too, but it refuses certificates of version 1.
-        let certified = chain.first().and_then(|own| Certificate::parse(own)).map(|own| own.public_key);
-        ensure!(
-            key.public_key().as_deref() == certified,
-            "the sslkey {shown} does not belong to the sslcert"
-        );
-        Ok(Some(Arc::new(CertifiedKey::new(chain, key))))
+        let key = PKey::private_key_from_pem(&content).or_else(|_| PKey::private_key_from_der(&content));
+        let key = key.ok().with_context(|| format!("the sslkey {shown} is no private key in PEM or DER"))?;
+        ensure!(own.public_key()?.public_eq(&key), "the sslkey {shown} does not belong to the sslcert");
+        Ok(context.set_private_key(&key)?)
     }
+}
+
+/// Returns a store that trusts `roots`, and obeys the revocation lists in some files.
+fn store_of(roots: Vec<X509>, lists: &[PathBuf]) -> Result<X509Store> {
+    let mut store = X509StoreBuilder::new()?;
+    roots.into_iter().try_for_each(|root| store.add_cert(root))?;
+    for path in lists {
+        // OpenSSL would not say what to do about a file that it cannot read, and its crate panics unless a path is UTF-8.
+        account::read("sslcrl", path)?;
+        let name = path
+            .to_str()
+            .with_context(|| format!("the path of the sslcrl {} is no UTF-8", path.display()))?;
+        let loaded = store.add_lookup(X509Lookup::file())?.load_crl_file(name, SslFiletype::PEM);
+        ensure!(loaded.is_ok(), "the sslcrl {name} is no PEM file with revocation lists");
+    }
+    // A chain that ends at an intermediate authority could not show that the root has revoked this one.
+    store.set_flags(match lists {
+        [] => X509VerifyFlags::PARTIAL_CHAIN,
+        _ => X509VerifyFlags::CRL_CHECK | X509VerifyFlags::CRL_CHECK_ALL,
+    })?;
+    Ok(store.build())
+}
+
+/// Applies libpq's rule: the common name counts unless there is an alternative name of the host's kind. OpenSSL's own
+/// rule would not match an IP address with a common name.
+fn names(certificate: &X509Ref, host: &str) -> bool {
+    let fits = |name: &[u8]| match (name.strip_prefix(b"*."), host.split_once('.')) {
+        (Some(domain), Some((label, rest))) => {
+            !label.is_empty() && !rest.is_empty() && domain.eq_ignore_ascii_case(rest.as_bytes())
+        }
+        _ => name.eq_ignore_ascii_case(host.as_bytes()),
+    };
+    let alternatives: Vec<_> = certificate.subject_alt_names().into_iter().flatten().collect();
+    let domains: Vec<_> = alternatives.iter().filter_map(|name| name.dnsname()).collect();
+    let addresses: Vec<_> = alternatives.iter().filter_map(|name| name.ipaddress()).collect();
+    let address = host.parse().ok().map(|address: IpAddr| match address {
+        IpAddr::V4(address) => address.octets().to_vec(),
+        IpAddr::V6(address) => address.octets().to_vec(),
+    });
+    let lacks_kind = if address.is_some() { addresses.is_empty() } else { domains.is_empty() };
+    let common_name = certificate.subject_name().entries_by_nid(Nid::COMMONNAME).next();
+    domains.iter().any(|domain| fits(domain.as_bytes()))
+        || address.is_some_and(|address| addresses.contains(&&address[..]))
+        || (lacks_kind && common_name.is_some_and(|name| fits(name.data().as_slice())))
+}
+
+/// Returns the hash of RFC 5929, which replaces the two weak digests with SHA-256.
+fn end_point_hash(certificate: &X509Ref) -> Option<Vec<u8>> {
+    let digest = match unwrapped::signature_digest(certificate)? {
+        Nid::MD5 | Nid::SHA1 => MessageDigest::sha256(),
+        other => MessageDigest::from_nid(other)?,
+    };
+    Some(certificate.digest(digest).ok()?.to_vec())
+}
+
+/// Describes a failed handshake, with advice for the usual faults of a certificate.
+fn explained(error: &openssl::ssl::Error, connection: &SslRef) -> anyhow::Error {
+    let verdict = connection.verify_result();
+    if verdict == X509VerifyResult::OK || connection.verify_mode() == SslVerifyMode::NONE {
+        return anyhow!("the TLS handshake fails: {error}");
+    }
+    let advice = match verdict.as_raw() {
+        openssl_sys::X509_V_ERR_CERT_SIGNATURE_FAILURE
+        | openssl_sys::X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT
+        | openssl_sys::X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN
+        | openssl_sys::X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT
+        | openssl_sys::X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY => {
+            "; no trusted authority has signed it, so name the file of its authority as sslrootcert"
+        }
+        openssl_sys::X509_V_ERR_CRL_HAS_EXPIRED
+        | openssl_sys::X509_V_ERR_CRL_SIGNATURE_FAILURE
+        | openssl_sys::X509_V_ERR_UNABLE_TO_GET_CRL => {
+            "; sslcrl has no current list of one of its authorities"
+        }
+        _ => "",
+    };
+    anyhow!("invalid peer certificate: {verdict}{advice}")
 }
 
 fn is_missing(path: &Path) -> bool {
     path.metadata().is_err_and(|error| matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory))
 }
 
-fn read_certificates(parameter: &str, path: &Path) -> Result<Vec<CertificateDer<'static>>> {
-    let all: Vec<CertificateDer> = read_all(parameter, path)?;
-    let is_sound = all.iter().all(|der| Certificate::parse(der).is_some());
-    ensure!(is_sound, "the {parameter} {} has a malformed certificate", path.display());
+/// Reads a PEM file, which must have at least one certificate.
+fn read_certificates(parameter: &str, path: &Path) -> Result<Vec<X509>> {
+    let (all, shown) = (X509::stack_from_pem(&account::read(parameter, path)?), path.display());
+    let all = all.ok().with_context(|| format!("the {parameter} {shown} has a malformed certificate"))?;
+    ensure!(!all.is_empty(), "the {parameter} {shown} is no PEM file with certificates");
     Ok(all)
 }
 
-fn read_revocations(path: &Path) -> Result<Vec<CertificateRevocationListDer<'static>>> {
-    let all: Vec<CertificateRevocationListDer> = read_all("sslcrl", path)?;
-    let is_sound = all.iter().all(|der| RevocationList::parse(der).is_some());
-    ensure!(is_sound, "the sslcrl {} has a malformed or partial list; use a complete one", path.display());
-    Ok(all)
-}
-
-/// Reads a PEM file, which must have at least one item.
-fn read_all<T: PemObject>(parameter: &str, path: &Path) -> Result<Vec<T>> {
-    let items = T::pem_slice_iter(&account::read(parameter, path)?).collect::<Result<Vec<_>, _>>();
-    let items = items.ok().filter(|items| !items.is_empty());
-    items.with_context(|| format!("the {parameter} {} is no PEM file of that kind", path.display()))
-}
-
-/// The client certificate, and whether the server has asked for it.
-#[derive(Debug)]
-struct Identity {
-    key: Option<Arc<CertifiedKey>>,
-    is_sent: AtomicBool,
-}
-
-impl ResolvesClientCert for Identity {
-    fn resolve(&self, _: &[&[u8]], schemes: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
-        let key = self.key.clone().filter(|certified| certified.key.choose_scheme(schemes).is_some());
-        self.is_sent.store(key.is_some(), Ordering::Relaxed);
-        key
-    }
-
-    fn has_certs(&self) -> bool {
-        self.key.is_some()
-    }
+/// Leaves out the certificates that OpenSSL cannot read, so that one of them does not make a whole list useless.
+fn from_der(all: &[impl AsRef<[u8]>]) -> Vec<X509> {
+    all.iter().filter_map(|der| X509::from_der(der.as_ref()).ok()).collect()
 }

@@ -92,14 +92,14 @@ fn servers_are_trusted_where_psql_trusts_them() {
             ("issue server db.shop.test ca subjectAltName=DNS:other.shop.test", Some("not for the host")),
             (
                 "issue server db.shop.test ca 'basicConstraints=CA:TRUE\nextendedKeyUsage=clientAuth'",
-                Some("not for servers"),
+                Some("certificate purpose"),
             ),
             (&through("basicConstraints=critical,CA:TRUE,pathlen:0"), None),
             (&through("basicConstraints=CA:FALSE"), Some("invalid peer certificate")),
             (&through(""), Some("invalid peer certificate")),
             (
                 &through("basicConstraints=CA:TRUE\nnameConstraints=permitted;DNS:other.test"),
-                Some("constraints"),
+                Some("permitted subtree"),
             ),
         ] {
             certify(&mut server, &site, commands, TRUST).await?;
@@ -108,6 +108,53 @@ fn servers_are_trusted_where_psql_trusts_them() {
                 Some(reason) => clients.both_refuse(case, reason),
             }
             .map_err(|error| error.context(commands.to_owned()))?;
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn an_intermediate_authority_is_enough_unless_there_are_revocation_lists() {
+    with_servers(async {
+        let mut server = Server::start(&[]).await?;
+        let site = Site::on(&server, ITEMS)?;
+        let clients = Clients { site: &site, port: server.port() };
+        // The address is only in the common name, which OpenSSL's own check of hosts would refuse.
+        let commands = r"
+            root ca ca; issue middle middle ca basicConstraints=CA:TRUE; issue server 127.0.0.1 middle ''
+            cat middle.crt ca.crt > both.crt; touch index
+            printf '[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=2\n' > ca.conf
+            list() { openssl ca -config ca.conf -cert $1.crt -keyfile $1.key $2 $3; }
+            list middle -gencrl > middle.crl; list ca -gencrl | cat - middle.crl > both.crl
+            list ca -revoke middle.crt; list ca -gencrl | cat - middle.crl > revoked.crl";
+        certify(&mut server, &site, commands, TRUST).await?;
+        let case = |files: &str| format!("URL?sslmode=verify-full&sslrootcert={files}");
+        clients.ours(&case("middle.crt"), None)?;
+        clients.both_connect(&case("both.crt&sslcrl=both.crl"))?;
+        clients.both_refuse(&case("both.crt&sslcrl=revoked.crl"), "revoked")?;
+        clients.both_refuse(&case("both.crt&sslcrl=middle.crl"), "no current list")?;
+        clients.both_refuse(&case("middle.crt&sslcrl=revoked.crl"), "no trusted authority")
+    });
+}
+
+#[test]
+fn a_required_client_certificate_must_be_asked_for() {
+    with_servers(async {
+        let mut server = Server::start(&[]).await?;
+        let site = Site::on(&server, ITEMS)?;
+        let clients = Clients { site: &site, port: server.port() };
+        shell(&site, "root ca ca; issue server db ca ''; issue client client ca ''")?;
+        server.put("ca.crt", &std::fs::read(site.folder().join("ca.crt"))?)?;
+        // A server asks for a certificate if it has a file of authorities.
+        for (authorities, refusal) in [("", Some("sslcertmode=require")), ("ca.crt", None)] {
+            server.sql(&format!("ALTER SYSTEM SET ssl_ca_file = '{authorities}'"))?;
+            certify(&mut server, &site, "", TRUST).await?;
+            for version in ["TLSv1.2", "TLSv1.3"] {
+                let case =
+                    format!("URL?sslmode=require&sslcertmode=require&ssl_max_protocol_version={version}");
+                clients.ours(&format!("{case}&sslcert=client.crt&sslkey=client.key"), refusal)?;
+                clients.ours(&case, Some("sslcertmode=require"))?;
+            }
         }
         Ok(())
     });
@@ -179,7 +226,7 @@ fn an_unusable_file_never_turns_tls_off() {
             ("PGSSLROOTCERT=empty; URL", "no PEM file"),
             ("URL?sslmode=allow&sslrootcert=missing", "cannot read the sslrootcert"),
             ("URL?sslrootcert=cut.crt", "malformed certificate"),
-            ("URL?sslrootcert=ca.crt&sslcrl=wrong.crl", "malformed or partial list"),
+            ("URL?sslrootcert=ca.crt&sslcrl=wrong.crl", "no PEM file with revocation lists"),
             ("URL?sslrootcert=ca.crt&sslcrldir=missing", "cannot read the sslcrldir"),
             ("URL?sslcert=server.crt&sslkey=ca.key", "does not belong"),
             ("PGSSLCERT=empty; URL", "no PEM file"),
