@@ -96,16 +96,12 @@ function load() {
   /** @type {{exports: any}} */
   const loaded = { exports: {} };
   process.dlopen(loaded, findAddon());
-  /** @type {Function[]} */
-  const functions = loaded.exports(
+  return loaded.exports.connect(
     () => JSON.parse(addon.events()).forEach(receive),
-    (/** @type {string} */ code, /** @type {string} */ message) => {
-      throw errorOf({ code, message });
-    },
-    sharedCells.buffer,
+    (/** @type {string} */ code, /** @type {string} */ message) => errorOf({ code, message }),
+    new Uint8Array(sharedCells.buffer),
     (/** @type {unknown[]} */ ...values) => values,
   );
-  return /** @type {any} */ (Object.fromEntries(functions.map((native) => [native.name, native])));
 }
 
 const addon = load();

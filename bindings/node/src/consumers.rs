@@ -10,16 +10,18 @@ use hollowcast::consumer::Packing;
 use hollowcast::internal::consumer::{Family, Meter};
 use hollowcast::internal::prelude::*;
 use hollowcast::{Consumer, State, Version};
+use napi::{Env, Unknown};
 use serde::Deserialize;
 use serde_json::json;
 use tokio::task::{AbortHandle, JoinSet};
 
 use crate::Addon;
+use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
 use crate::mailbox::{Event, Outcome, Sender};
-use crate::node_api::{Arguments, Env, Value};
 use crate::options::{Options, milliseconds};
 use crate::threads::{drop_in_background, runtime};
+use crate::values::{argument, as_a, create, handle_of};
 
 /// How long the exit of the process waits for the store, while consumers leave the fleet.
 const EXIT_PATIENCE: Duration = Duration::from_secs(1);
@@ -120,12 +122,11 @@ impl Request {
 
 pub(crate) fn request<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [consumer, request, json, _]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let (handle, request) = (env.handle(consumer)?, env.handle(request)?);
-    let asked: Request =
-        serde_json::from_str(&env.as_string(json).unwrap_or_default()).map_err(Failure::wrong_type)?;
+) -> Result<Unknown<'c>> {
+    let (handle, request) = (handle_of(consumer)?, handle_of(request)?);
+    let asked: Request = serde_json::from_str(&argument::<String>(json)?).map_err(Failure::wrong_type)?;
     let (mut consumers, sender) = (addon.consumers.borrow_mut(), Sender::new(&addon.mailbox, handle));
     let runtime = runtime()?;
     let task = runtime.spawn(asked.run(consumers.get(handle).ok().cloned(), sender.clone()));
@@ -134,17 +135,17 @@ pub(crate) fn request<'c>(
         let result = task.await.unwrap_or_else(|error| Err(Failure::internal(error)));
         sender.post(Event::Done { request, result });
     });
-    env.undefined()
+    create(env, ())
 }
 
-pub(crate) fn cancel<'c>(addon: &Addon, env: Env<'c>, [request, ..]: Arguments<'c>) -> Result<Value<'c>> {
-    if let Some(task) = addon.consumers.borrow_mut().requests.remove(&env.handle(request)?) {
+pub(crate) fn cancel<'c>(addon: &Addon, env: &'c Env, [request, ..]: Arguments<'c>) -> Result<Unknown<'c>> {
+    if let Some(task) = addon.consumers.borrow_mut().requests.remove(&handle_of(request)?) {
         task.abort();
     }
-    env.undefined()
+    create(env, ())
 }
 
-pub(crate) fn events<'c>(addon: &Addon, env: Env<'c>, _: Arguments<'c>) -> Result<Value<'c>> {
+pub(crate) fn events<'c>(addon: &Addon, env: &'c Env, _: Arguments<'c>) -> Result<Unknown<'c>> {
     let (mut consumers, mut states) = (addon.consumers.borrow_mut(), addon.states.borrow_mut());
     let warning = |message| json!({"consumer": 0, "kind": "warning", "message": message});
     let mut events: Vec<_> = hollowcast::internal::warnings::take().into_iter().map(warning).collect();
@@ -180,34 +181,34 @@ pub(crate) fn events<'c>(addon: &Addon, env: Env<'c>, _: Arguments<'c>) -> Resul
             }
         });
     }
-    env.string(&json!(events).to_string())
+    create(env, json!(events).to_string())
 }
 
 pub(crate) fn answer<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [consumer, objection, ..]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    if let Some(answer) = addon.consumers.borrow_mut().answers.remove(&env.handle(consumer)?) {
-        let _ = answer.try_send(env.as_string(objection));
+) -> Result<Unknown<'c>> {
+    if let Some(answer) = addon.consumers.borrow_mut().answers.remove(&handle_of(consumer)?) {
+        let _ = answer.try_send(as_a(objection));
     }
-    env.undefined()
+    create(env, ())
 }
 
 /// Describes the current state, unless it is the `known` one.
 pub(crate) fn current<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [consumer, known, ..]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let state = addon.consumers.borrow().get(env.handle(consumer)?)?.state();
+) -> Result<Unknown<'c>> {
+    let state = addon.consumers.borrow().get(handle_of(consumer)?)?.state();
     let mut states = addon.states.borrow_mut();
-    let known = env.as_number(known).map(|handle| states.state(handle as usize)).transpose()?;
+    let known = as_a(known).map(|handle: f64| states.state(handle as usize)).transpose()?;
     if known.is_some_and(|known| Arc::ptr_eq(known, &state)) {
-        return env.undefined();
+        return create(env, ());
     }
     let is_change = !known.is_some_and(|known| is_same_version(known, &state));
-    env.string(&json!({"state": states.add(state), "isChange": is_change}).to_string())
+    create(env, json!({"state": states.add(state), "isChange": is_change}).to_string())
 }
 
 /// A compaction makes another state of the same version. After a restore, another version can have the same number.
@@ -216,9 +217,9 @@ fn is_same_version(one: &State, other: &State) -> bool {
     identity(one) == identity(other) && one.tags() == other.tags() && one.schema() == other.schema()
 }
 
-pub(crate) fn status<'c>(addon: &Addon, env: Env<'c>, [consumer, ..]: Arguments<'c>) -> Result<Value<'c>> {
+pub(crate) fn status<'c>(addon: &Addon, env: &'c Env, [consumer, ..]: Arguments<'c>) -> Result<Unknown<'c>> {
     let consumers = addon.consumers.borrow();
-    let consumer = consumers.get(env.handle(consumer)?)?;
+    let consumer = consumers.get(handle_of(consumer)?)?;
     let hold = consumer.hold().map(|hold| hold.reason.name());
     let status = json!({
         "confirmedAt": consumer.confirmed_at().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64,
@@ -228,41 +229,49 @@ pub(crate) fn status<'c>(addon: &Addon, env: Env<'c>, [consumer, ..]: Arguments<
         "unfilledFields": consumer.status().unfilled_fields,
         "packing": consumer.packing().map(|packing| if packing == Packing::Running { "packing" } else { "packed" }),
     });
-    env.string(&status.to_string())
+    create(env, status.to_string())
 }
 
 pub(crate) fn report_problem<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [consumer, state, message, _]: Arguments<'c>,
-) -> Result<Value<'c>> {
+) -> Result<Unknown<'c>> {
     let (consumers, states) = (addon.consumers.borrow(), addon.states.borrow());
-    let consumer = consumers.get(env.handle(consumer)?)?;
+    let consumer = consumers.get(handle_of(consumer)?)?;
     // The consumer may be ahead of JavaScript, and would then blame a version that the program has not seen.
-    if is_same_version(&consumer.read(), states.state(env.handle(state)?)?) {
-        consumer.report_problem(env.as_string(message).unwrap_or_default());
+    if is_same_version(&consumer.read(), states.state(handle_of(state)?)?) {
+        consumer.report_problem(argument::<String>(message)?);
     }
-    env.undefined()
+    create(env, ())
 }
 
-pub(crate) fn keep_alive<'c>(addon: &Addon, env: Env<'c>, [is_kept, ..]: Arguments<'c>) -> Result<Value<'c>> {
-    addon.mailbox.doorbell.keep_alive(env, env.as_boolean(is_kept) == Some(true));
-    env.undefined()
+pub(crate) fn keep_alive<'c>(
+    addon: &Addon,
+    env: &'c Env,
+    [is_kept, ..]: Arguments<'c>,
+) -> Result<Unknown<'c>> {
+    addon.mailbox.keep_alive(*env, argument(is_kept)?)?;
+    create(env, ())
 }
 
-pub(crate) fn expect_end<'c>(_: &Addon, env: Env<'c>, [is_expected, ..]: Arguments<'c>) -> Result<Value<'c>> {
-    if env.as_boolean(is_expected) == Some(true) {
+pub(crate) fn expect_end<'c>(
+    _: &Addon,
+    env: &'c Env,
+    [is_expected, ..]: Arguments<'c>,
+) -> Result<Unknown<'c>> {
+    if argument(is_expected)? {
         hollowcast::internal::fleet::expect_end();
     } else {
         hollowcast::internal::fleet::expect_no_end();
     }
-    env.undefined()
+    create(env, ())
 }
 
 /// Ends all consumers as the process exits. `process.exit` runs no cleanup hook, and a failure may run them.
-pub(crate) fn exit<'c>(addon: &Addon, env: Env<'c>, [is_death, ..]: Arguments<'c>) -> Result<Value<'c>> {
+pub(crate) fn exit<'c>(addon: &Addon, env: &'c Env, [is_death, ..]: Arguments<'c>) -> Result<Unknown<'c>> {
     let mut consumers = addon.consumers.borrow_mut();
-    if env.as_boolean(is_death) == Some(true) {
+    if argument(is_death)? {
         IS_DYING.store(true, Ordering::SeqCst);
     } else {
         // This also covers the consumers that are still starting.
@@ -271,5 +280,5 @@ pub(crate) fn exit<'c>(addon: &Addon, env: Env<'c>, [is_death, ..]: Arguments<'c
         leave(consumers.open.values().map(|(consumer, _)| Arc::clone(consumer)).collect());
     }
     consumers.has_exited = true;
-    env.undefined()
+    create(env, ())
 }

@@ -7,15 +7,18 @@ use std::sync::Arc;
 use hollowcast::State;
 use hollowcast::internal::prelude::*;
 use hollowcast::state::{Index, IndexError, Row};
+use napi::bindgen_prelude::{Array, JsObjectValue};
+use napi::{Env, Unknown};
 
 use crate::Addon;
 use crate::changes::Changes;
+use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
 use crate::keys::Searched;
-use crate::node_api::{Arguments, Env, Value};
 use crate::states::intervals_at;
 use crate::tape::Tape;
 use crate::threads::drop_in_background;
+use crate::values::{argument, as_a, create, handle_of, unsigned};
 
 type Rows<'s> = Box<dyn Iterator<Item = Row<'s>> + 's>;
 
@@ -42,10 +45,10 @@ pub(crate) struct Cursors {
 }
 
 impl Cursors {
-    fn insert<'c>(&mut self, env: Env<'c>, open: Open) -> Result<Value<'c>> {
+    fn insert<'c>(&mut self, env: &'c Env, open: Open) -> Result<Unknown<'c>> {
         self.last += 1;
         self.open.insert(self.last, open);
-        env.unsigned(self.last as u64)
+        unsigned(env, self.last as u64)
     }
 
     fn end(&mut self, handle: usize) {
@@ -60,37 +63,40 @@ impl Cursors {
 
 pub(crate) fn changes<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [older, newer, type_name, _]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let state = |handle| addon.states.borrow().state(env.handle(handle)?).cloned();
-    let changes =
-        Changes::find([state(older)?, state(newer)?], env.as_string(type_name).unwrap_or_default())?;
+) -> Result<Unknown<'c>> {
+    let state = |handle| addon.states.borrow().state(handle_of(handle)?).cloned();
+    let changes = Changes::find([state(older)?, state(newer)?], as_a(type_name).unwrap_or_default())?;
     addon.cursors.borrow_mut().insert(env, Open::Changes(changes))
 }
 
-pub(crate) fn scan<'c>(addon: &Addon, env: Env<'c>, [state, table, ..]: Arguments<'c>) -> Result<Value<'c>> {
-    let (states, table) = (addon.states.borrow(), env.handle(table)?);
-    let state = states.state(env.handle(state)?)?;
+pub(crate) fn scan<'c>(
+    addon: &Addon,
+    env: &'c Env,
+    [state, table, ..]: Arguments<'c>,
+) -> Result<Unknown<'c>> {
+    let (states, table) = (addon.states.borrow(), handle_of(table)?);
+    let state = states.state(handle_of(state)?)?;
     let cursor = Cursor::new(Arc::clone(state), |state| Box::new(state.tables()[table].rows()));
     addon.cursors.borrow_mut().insert(env, Open::Scan(cursor))
 }
 
 pub(crate) fn search<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [state, index, how, keys]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let key = |at| Searched::new(env, env.element(keys, at)?);
-    let how = env.as_string(how).unwrap_or_default();
+) -> Result<Unknown<'c>> {
+    let key = |at| Searched::new(argument::<Array<'_>>(keys)?.get_element(at)?);
+    let how = argument::<String>(how)?;
     let search = match how.trim_end_matches(" reverse") {
         "find" => Search::Equal(key(0)?),
         "startingWith" => Search::StartingWith(key(0)?),
         _ => Search::Range(key(0)?, key(1)?),
     };
     let is_reverse = how.ends_with(" reverse");
-    let (states, index) = (addon.states.borrow(), env.handle(index)?);
-    let state = states.state(env.handle(state)?)?;
+    let (states, index) = (addon.states.borrow(), handle_of(index)?);
+    let state = states.state(handle_of(state)?)?;
     if let Some(intervals) = intervals_at(state, index) {
         let Search::Equal(key) = search else {
             let name = intervals.definition().name();
@@ -138,13 +144,13 @@ fn directed<'s>(rows: impl DoubleEndedIterator<Item = Row<'s>> + 's, is_reverse:
 /// Sends a batch of up to `count` records or changes. The cursor ends after its last batch, or an error.
 pub(crate) fn next<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [cursor, count, projection, older_projection]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let (handle, count, mut cursors) = (env.handle(cursor)?, env.handle(count)?, addon.cursors.borrow_mut());
+) -> Result<Unknown<'c>> {
+    let (handle, count, mut cursors) = (handle_of(cursor)?, handle_of(count)?, addon.cursors.borrow_mut());
     let open = cursors.open.get_mut(&handle).ok_or_else(|| Failure::internal("the cursor has ended"))?;
     let projections = addon.projections.borrow();
-    let projection_at = |handle| projections.get(env.handle(handle)?);
+    let projection_at = |handle| projections.get(handle_of(handle)?);
     let mut has_more = false;
     let batch = addon.tapes.send(env, |tape| {
         has_more = match open {
@@ -193,7 +199,7 @@ pub(crate) fn write_batch<'c, T>(
     Ok(has_more)
 }
 
-pub(crate) fn end<'c>(addon: &Addon, env: Env<'c>, [cursor, ..]: Arguments<'c>) -> Result<Value<'c>> {
-    addon.cursors.borrow_mut().end(env.handle(cursor)?);
-    env.undefined()
+pub(crate) fn end<'c>(addon: &Addon, env: &'c Env, [cursor, ..]: Arguments<'c>) -> Result<Unknown<'c>> {
+    addon.cursors.borrow_mut().end(handle_of(cursor)?);
+    create(env, ())
 }

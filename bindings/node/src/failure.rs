@@ -62,6 +62,14 @@ impl From<ConversionError> for Failure {
     }
 }
 
+/// Mostly an exception is pending, which then prevails.
+impl From<napi::Error> for Failure {
+    #[cold]
+    fn from(error: napi::Error) -> Self {
+        Self::internal(format!("Node.js has refused a call of the addon: {error}"))
+    }
+}
+
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         Self::from(&error)

@@ -4,31 +4,33 @@ use hollowcast::Part;
 use hollowcast::internal::wire::KeyKind;
 use hollowcast::schema::{Logical, Schema, TypeIndex};
 use hollowcast::state::{IndexValue, IntervalIndex, KeyBytes, Table};
+use napi::bindgen_prelude::{Array, JsObjectValue};
+use napi::{Env, Unknown, ValueType};
 
 use crate::Addon;
+use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
-use crate::node_api::{Arguments, Env, Value};
+use crate::values::{argument, as_a, as_integer, create, is_well_formed};
 
 /// More values than any index has fields. The library then explains what it expects.
 const TOO_MANY_VALUES: u32 = 100;
 
 /// Passes the bytes of a key to `look_up`. The key is one value, or an array with a value for each field.
 #[inline(always)]
-pub(crate) fn find<'c, R>(
-    env: Env<'c>,
+pub(crate) fn find<R>(
     schema: &Schema,
     table: &Table,
-    key: Value<'c>,
+    key: Unknown<'_>,
     look_up: impl FnOnce(&[u8]) -> Option<R>,
 ) -> Result<Option<R>> {
     // The most common key needs no buffer.
     if let [KeyKind::Int64] = table.keys().kinds()
-        && let Some(number) = env.as_safe_integer(key)
+        && let Some(Ok(number)) = as_integer(key).map(i64::try_from)
     {
         return get(table, &number.to_le_bytes(), look_up);
     }
     let mut bytes = KeyBytes::default();
-    let is_possible = write_key(env, schema, table, key, &mut bytes)?;
+    let is_possible = write_key(schema, table, key, &mut bytes)?;
     get(table, if is_possible { bytes.as_ref() } else { &[] }, look_up)
 }
 
@@ -43,40 +45,27 @@ fn get<R>(table: &Table, key: &[u8], look_up: impl FnOnce(&[u8]) -> Option<R>) -
 }
 
 /// Returns which of `count` partitions has a key.
-pub(crate) fn part_of<'c>(
-    env: Env<'c>,
-    schema: &Schema,
-    table: &Table,
-    key: Value<'c>,
-    count: u32,
-) -> Result<Part> {
+pub(crate) fn part_of(schema: &Schema, table: &Table, key: Unknown<'_>, count: u32) -> Result<Part> {
     Part::new(0, count)?;
     let mut bytes = KeyBytes::default();
-    let is_possible = write_key(env, schema, table, key, &mut bytes)?;
+    let is_possible = write_key(schema, table, key, &mut bytes)?;
     Ok(table.part_of(if is_possible { bytes.as_ref() } else { &[] }, count))
 }
 
 /// Runs [`write()`] on each field of a key.
 #[inline(always)]
-fn write_key<'c>(
-    env: Env<'c>,
-    schema: &Schema,
-    table: &Table,
-    key: Value<'c>,
-    bytes: &mut KeyBytes,
-) -> Result<bool> {
+fn write_key(schema: &Schema, table: &Table, key: Unknown<'_>, bytes: &mut KeyBytes) -> Result<bool> {
     let kinds = table.keys().kinds();
-    let alone = if let [only] = kinds { write(env, schema, *only, key, bytes) } else { Err(Misfit::Type) };
-    match alone {
-        Ok(is_possible) => Ok(is_possible),
-        Err(_) if !kinds.is_empty() && env.array_length(key) == Some(kinds.len() as u32) => {
-            (0..).zip(kinds).try_fold(true, |is_possible, (at, kind)| {
-                let written = write(env, schema, *kind, env.element(key, at)?, bytes);
-                written.map(|fits| is_possible && fits).map_err(|misfit| misfit.failure(schema, table))
-            })
-        }
-        Err(misfit) => Err(misfit.failure(schema, table)),
-    }
+    let alone = if let [only] = kinds { write(schema, *only, key, bytes) } else { Err(Misfit::Type) };
+    let fields =
+        || as_a(key).filter(|fields: &Array<'_>| !kinds.is_empty() && fields.len() as usize == kinds.len());
+    alone.or_else(|misfit| {
+        let fields = fields().ok_or_else(|| misfit.failure(schema, table))?;
+        (0..).zip(kinds).try_fold(true, |is_possible, (at, kind)| {
+            let written = write(schema, *kind, fields.get_element(at)?, bytes);
+            written.map(|fits| is_possible && fits).map_err(|misfit| misfit.failure(schema, table))
+        })
+    })
 }
 
 #[derive(Clone, Copy)]
@@ -88,11 +77,10 @@ enum Misfit {
 
 /// Appends the value of a key field. Returns false if the value has the right type, but no record can have it.
 #[inline(always)]
-fn write<'c>(
-    env: Env<'c>,
+fn write(
     schema: &Schema,
     kind: KeyKind,
-    value: Value<'c>,
+    value: Unknown<'_>,
     bytes: &mut KeyBytes,
 ) -> std::result::Result<bool, Misfit> {
     let mut write_sized = |content: &[u8]| {
@@ -102,17 +90,17 @@ fn write<'c>(
     };
     let (width, is_signed) = match kind {
         KeyKind::Text => {
-            let write_text = |text: &[u8]| write_sized(text) && env.is_well_formed(value, text);
-            return env.with_utf8(value, write_text).ok_or(Misfit::Type);
+            let text: String = as_a(value).ok_or(Misfit::Type)?;
+            return Ok(write_sized(text.as_bytes()) && is_well_formed(value, &text));
         }
-        KeyKind::Data => return env.as_bytes(value).map(|data| write_sized(&data)).ok_or(Misfit::Type),
+        KeyKind::Data => return as_a::<&[u8]>(value).map(write_sized).ok_or(Misfit::Type),
         KeyKind::Bool => {
-            bytes.push(&[env.as_boolean(value).ok_or(Misfit::Type)?.into()]);
+            bytes.push(&[as_a::<bool>(value).ok_or(Misfit::Type)?.into()]);
             return Ok(true);
         }
         KeyKind::Enum(index) => {
             let names = &schema.enumeration(index).enumerants;
-            match env.with_utf8(value, |name| names.iter().position(|known| known.as_bytes() == name)) {
+            match as_a(value).map(|name: String| names.iter().position(|known| *known == name)) {
                 Some(number) => {
                     return Ok(number.map(|number| bytes.push(&(number as u16).to_le_bytes())).is_some());
                 }
@@ -130,18 +118,13 @@ fn write<'c>(
     };
     let count = 1_i128 << (8 * width);
     let range = if is_signed { -count / 2..count / 2 } else { 0..count };
-    let Some(number) = integer(env, value) else {
-        let number = env.as_number(value).ok_or(Misfit::Type)?;
+    let Some(number) = as_integer(value) else {
+        let number: f64 = as_a(value).ok_or(Misfit::Type)?;
         let is_unsafe = number.fract() == 0.0 && (range.start..=range.end).contains(&(number as i128));
         return if is_unsafe { Err(Misfit::Unsafe) } else { Ok(false) };
     };
     bytes.push(&number.to_le_bytes()[..width]);
     Ok(range.contains(&number))
-}
-
-#[inline(always)]
-fn integer<'c>(env: Env<'c>, value: Value<'c>) -> Option<i128> {
-    env.as_safe_integer(value).map(i128::from).or_else(|| env.as_bigint(value))
 }
 
 impl Misfit {
@@ -171,13 +154,13 @@ fn key_fields(schema: &Schema, index: TypeIndex) -> Vec<String> {
 /// Returns the stored spelling of an address or a network. Any other value stays as it is.
 pub(crate) fn spell_address<'c>(
     _: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [value, is_network, ..]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let label = if env.as_boolean(is_network) == Some(true) { Logical::Network } else { Logical::Ip };
-    let Some(text) = env.as_string(value) else { return Ok(value) };
+) -> Result<Unknown<'c>> {
+    let label = if argument(is_network)? { Logical::Network } else { Logical::Ip };
+    let Some(text) = as_a::<String>(value) else { return Ok(value) };
     match label.normalized(&text) {
-        Ok(spelling) if spelling != text => env.string(&spelling),
+        Ok(spelling) if spelling != text => create(env, &*spelling),
         _ => Ok(value),
     }
 }
@@ -193,9 +176,9 @@ enum Owned {
 
 impl Searched {
     /// Reads one value, or an array of values.
-    pub(crate) fn new<'c>(env: Env<'c>, key: Value<'c>) -> Result<Self> {
-        let Some(count) = env.array_length(key) else { return Ok(Self(vec![Owned::new(env, key)?])) };
-        let values = (0..count.min(TOO_MANY_VALUES)).map(|at| Owned::new(env, env.element(key, at)?));
+    pub(crate) fn new(key: Unknown<'_>) -> Result<Self> {
+        let Some(array) = as_a::<Array<'_>>(key) else { return Ok(Self(vec![Owned::new(key)?])) };
+        let values = (0..array.len().min(TOO_MANY_VALUES)).map(|at| Owned::new(array.get_element(at)?));
         values.collect::<Result<_>>().map(Self)
     }
 
@@ -218,18 +201,19 @@ impl Searched {
 }
 
 impl Owned {
-    fn new<'c>(env: Env<'c>, value: Value<'c>) -> Result<Self> {
-        let plain = integer(env, value)
-            .map(IndexValue::Int)
-            .or_else(|| env.as_number(value).map(IndexValue::Float))
-            .or_else(|| env.as_boolean(value).map(IndexValue::Bool))
-            .or_else(|| env.is_null(value).then_some(IndexValue::Null));
-        let owned = plain
-            .map(Self::Plain)
-            .or_else(|| env.as_string(value).map(Self::Text))
-            .or_else(|| env.as_bytes(value).map(Self::Data));
+    fn new(value: Unknown<'_>) -> Result<Self> {
+        let owned = match value.get_type()? {
+            ValueType::Number | ValueType::BigInt => as_integer(value)
+                .map(IndexValue::Int)
+                .or_else(|| as_a(value).map(IndexValue::Float))
+                .map(Self::Plain),
+            ValueType::Boolean => Some(Self::Plain(IndexValue::Bool(argument(value)?))),
+            ValueType::Null => Some(Self::Plain(IndexValue::Null)),
+            ValueType::String => Some(Self::Text(argument(value)?)),
+            _ => as_a(value).map(|data: &[u8]| Self::Data(data.to_vec())),
+        };
         if let Some(Self::Text(text)) = &owned
-            && !env.is_well_formed(value, text.as_bytes())
+            && !is_well_formed(value, text)
         {
             return Err(Failure::wrong_type(
                 "a string to search for has half of a surrogate pair; cut strings only between characters",

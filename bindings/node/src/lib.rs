@@ -11,25 +11,25 @@ mod changes;
 mod consumers;
 mod cursors;
 mod description;
+mod exports;
 mod failure;
 mod keys;
 mod mailbox;
 mod metrics;
-#[allow(unsafe_code)]
-mod node_api;
 mod options;
 mod projections;
 mod shortage;
 mod states;
 mod tape;
 mod threads;
+mod values;
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use mailbox::Mailbox;
-use node_api::{Doorbell, Function};
+use exports::Function;
+use mailbox::{Doorbell, Mailbox};
 
 /// All that one thread of JavaScript has opened.
 struct Addon {

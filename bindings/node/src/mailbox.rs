@@ -7,13 +7,17 @@ use std::time::Duration;
 use hollowcast::consumer::{Compacted, Objection, Refresh, RefreshListener, StateChange};
 use hollowcast::internal::consumer::Meter;
 use hollowcast::{Consumer, Error, State};
+use napi::threadsafe_function::{ThreadsafeFunction, ThreadsafeFunctionCallMode};
+use napi::{Env, Status};
 
 use crate::failure::{Failure, Result};
-use crate::node_api::Doorbell;
 use crate::shortage::Wait;
 
 /// How often a thread that waits for `accept` looks for other work of its pool.
 const LOOK_FOR_WORK: Duration = Duration::from_millis(5);
+
+/// Calls a function of JavaScript soon, unless its thread has ended. It starts without keeping the event loop alive, and its queue has room for one call.
+pub(crate) type Doorbell = ThreadsafeFunction<(), (), (), Status, false, true, 1>;
 
 #[expect(clippy::large_enum_variant, reason = "only a few events wait at a time")]
 pub(crate) enum Event {
@@ -39,12 +43,30 @@ pub(crate) enum Outcome {
 pub(crate) struct Mailbox {
     /// Each with the handle of its consumer.
     events: Mutex<Vec<(usize, Event)>>,
-    pub(crate) doorbell: Doorbell,
+    doorbell: Mutex<Doorbell>,
 }
 
 impl Mailbox {
     pub(crate) fn new(doorbell: Doorbell) -> Self {
-        Self { events: Mutex::default(), doorbell }
+        Self { events: Mutex::default(), doorbell: doorbell.into() }
+    }
+
+    /// Makes JavaScript fetch its events. If the queue is full, a call is on its way.
+    pub(crate) fn ring(&self) {
+        self.doorbell
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .call((), ThreadsafeFunctionCallMode::NonBlocking);
+    }
+
+    /// Sets whether the event loop waits for the bell.
+    #[expect(
+        deprecated,
+        reason = "`napi` suggests clones, which do not change what the event loop waits for"
+    )]
+    pub(crate) fn keep_alive(&self, env: Env, is_kept: bool) -> napi::Result<()> {
+        let mut doorbell = self.doorbell.lock().unwrap_or_else(PoisonError::into_inner);
+        if is_kept { doorbell.refer(&env) } else { doorbell.unref(&env) }
     }
 
     pub(crate) fn take(&self) -> Vec<(usize, Event)> {
@@ -78,7 +100,7 @@ impl Sender {
         events.retain(|(consumer, earlier)| *consumer != self.consumer || !is_outdated(earlier));
         events.push((self.consumer, event));
         drop(events);
-        mailbox.doorbell.ring();
+        mailbox.ring();
     }
 
     /// Waits until JavaScript has tested a version.

@@ -8,13 +8,16 @@ use hollowcast::internal::tools::conversion::{Allowance, FieldPlan, PlannedStruc
 use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::Schema;
 use hollowcast::state::Row;
+use napi::bindgen_prelude::Null;
+use napi::{Env, Unknown};
 
 use crate::Addon;
 use crate::description::inner_struct;
+use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
-use crate::node_api::{Arguments, Env, Value};
 use crate::states::structure_of;
 use crate::tape::{CompiledSchema, Tape};
+use crate::values::{argument, buffer, create, handle_of, signed, unsigned};
 
 /// The compiled read of one table. It keeps neither the state nor any value in memory.
 pub(crate) struct Projection {
@@ -43,9 +46,9 @@ impl Projection {
     pub(crate) fn field<'c>(
         &self,
         addon: &Addon,
-        env: Env<'c>,
+        env: &'c Env,
         record: StructReader<'_>,
-    ) -> Result<Value<'c>> {
+    ) -> Result<Unknown<'c>> {
         let (mut holder, mut allowance) = (PlannedStruct::record(record)?, Allowance::RECORD);
         for (step, field) in self.fields.iter().enumerate() {
             if !holder.has(field) {
@@ -59,7 +62,7 @@ impl Projection {
                 value => return single_value(env, &self.compiled.schema, value),
             }
         }
-        env.null()
+        create(env, Null)
     }
 }
 
@@ -90,16 +93,16 @@ impl Projections {
 /// Compiles the fields at some positions of a record. On a path, each position is within the field before.
 pub(crate) fn project<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [state, table, positions, is_path]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let (states, table) = (addon.states.borrow(), env.handle(table)?);
-    let (state, compiled) = (states.state(env.handle(state)?)?, states.compiled(env.handle(state)?)?);
-    let (schema, is_path) = (state.schema(), env.as_boolean(is_path) == Some(true));
+) -> Result<Unknown<'c>> {
+    let (states, table) = (addon.states.borrow(), handle_of(table)?);
+    let (state, compiled) = (states.state(handle_of(state)?)?, states.compiled(handle_of(state)?)?);
+    let (schema, is_path) = (state.schema(), argument::<bool>(is_path)?);
     let mut parent = structure_of(state, state.tables()[table].name());
     let (mut fields, mut top_level) = (Vec::new(), Vec::new());
-    for step in 0..env.array_length(positions).unwrap_or(0) {
-        let position = env.handle(env.element(positions, step)?)?;
+    for (step, position) in argument::<Vec<u32>>(positions)?.into_iter().enumerate() {
+        let position = position as usize;
         let field = &schema.structure(parent).fields[position];
         fields.push(compiled.plan.fields(parent)[position].clone());
         if step == 0 || !is_path {
@@ -112,32 +115,32 @@ pub(crate) fn project<'c>(
     let is_whole = !is_path && fields.len() == schema.structure(parent).fields.len();
     let wanted = if is_whole { Wanted::ALL } else { state.tables()[table].wanted(schema, top_level) };
     let handle = addon.projections.borrow_mut().add(Projection { table, wanted, compiled, fields });
-    env.unsigned(handle as u64)
+    unsigned(env, handle as u64)
 }
 
-pub(crate) fn release<'c>(addon: &Addon, env: Env<'c>, [handle, ..]: Arguments<'c>) -> Result<Value<'c>> {
-    let (handle, mut projections) = (env.handle(handle)?, addon.projections.borrow_mut());
+pub(crate) fn release<'c>(addon: &Addon, env: &'c Env, [handle, ..]: Arguments<'c>) -> Result<Unknown<'c>> {
+    let (handle, mut projections) = (handle_of(handle)?, addon.projections.borrow_mut());
     if projections.slots.get_mut(handle).and_then(Option::take).is_some() {
         projections.free.push(handle);
     }
-    env.undefined()
+    create(env, ())
 }
 
 /// Creates a value that is neither a struct nor a list.
 #[inline(always)]
-fn single_value<'c>(env: Env<'c>, schema: &Schema, value: PlannedValue<'_>) -> Result<Value<'c>> {
+fn single_value<'c>(env: &'c Env, schema: &Schema, value: PlannedValue<'_>) -> Result<Unknown<'c>> {
     match value {
-        PlannedValue::Null => env.null(),
-        PlannedValue::Bool(value) => env.boolean(value),
-        PlannedValue::Signed(number) => env.signed(number),
-        PlannedValue::Unsigned(number) => env.unsigned(number),
-        PlannedValue::Float(number) => env.number(number),
-        PlannedValue::Text(text) => env.string(text.to_str()?),
-        PlannedValue::Data(bytes) => env.buffer(bytes),
+        PlannedValue::Null => create(env, Null),
+        PlannedValue::Bool(value) => create(env, value),
+        PlannedValue::Signed(number) => signed(env, number),
+        PlannedValue::Unsigned(number) => unsigned(env, number),
+        PlannedValue::Float(number) => create(env, number),
+        PlannedValue::Text(text) => create(env, text.to_str()?),
+        PlannedValue::Data(bytes) => buffer(env, bytes),
         PlannedValue::Enum(index, number) => {
             match schema.enumeration(index).enumerants.get(usize::from(number)) {
-                Some(name) => env.string(name),
-                None => env.number(number.into()),
+                Some(name) => create(env, name.as_str()),
+                None => create(env, number),
             }
         }
         PlannedValue::Struct(..) | PlannedValue::List(_) => unreachable!("these are sent on a tape"),

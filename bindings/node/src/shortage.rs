@@ -5,13 +5,15 @@ use std::sync::{Arc, LazyLock, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use hollowcast::consumer::RefreshListener;
+use napi::{Env, Unknown};
 use tokio::sync::mpsc;
 
 use crate::Addon;
+use crate::exports::Arguments;
 use crate::failure::Result;
 use crate::mailbox::{Event, Mailbox, Sender};
-use crate::node_api::{Arguments, Env, Value};
 use crate::threads::dropped;
+use crate::values::create;
 
 /// The longest wait for a thread that is busy.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -33,7 +35,7 @@ pub(crate) fn add_thread(mailbox: &Arc<Mailbox>) {
 pub(crate) fn wake_first_thread() {
     let first = THREADS.lock().unwrap_or_else(PoisonError::into_inner).iter().find_map(Weak::upgrade);
     if let Some(mailbox) = first {
-        mailbox.doorbell.ring();
+        mailbox.ring();
     }
 }
 
@@ -66,7 +68,7 @@ impl RefreshListener for Collector {
     }
 }
 
-pub(crate) fn collected<'c>(addon: &Addon, env: Env<'c>, _: Arguments<'c>) -> Result<Value<'c>> {
+pub(crate) fn collected<'c>(addon: &Addon, env: &'c Env, _: Arguments<'c>) -> Result<Unknown<'c>> {
     addon.shortages.borrow_mut().pop_front();
-    env.undefined()
+    create(env, ())
 }

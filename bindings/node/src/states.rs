@@ -8,13 +8,15 @@ use hollowcast::internal::prelude::*;
 use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::StructIndex;
 use hollowcast::state::IntervalIndex;
+use napi::{Env, Unknown};
 
+use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
 use crate::keys::{self, Searched};
-use crate::node_api::{Arguments, Env, Value};
 use crate::projections::Projection;
 use crate::tape::CompiledSchema;
 use crate::threads::drop_in_background;
+use crate::values::{argument, create, handle_of, unsigned};
 use crate::{Addon, description};
 
 /// A handle is a position here. It is used again after JavaScript has released it.
@@ -72,23 +74,22 @@ pub(crate) fn intervals_at(state: &State, position: usize) -> Option<&IntervalIn
 
 pub(crate) fn name_fields<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [state, table, names, _]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let names =
-        serde_json::from_str(&env.as_string(names).unwrap_or_default()).map_err(Failure::wrong_type)?;
-    let state = Arc::clone(addon.states.borrow().state(env.handle(state)?)?);
-    state.name_fields(state.tables()[env.handle(table)?].name(), names);
-    env.undefined()
+) -> Result<Unknown<'c>> {
+    let names = serde_json::from_str(&argument::<String>(names)?).map_err(Failure::wrong_type)?;
+    let state = Arc::clone(addon.states.borrow().state(handle_of(state)?)?);
+    state.name_fields(state.tables()[handle_of(table)?].name(), names);
+    create(env, ())
 }
 
-pub(crate) fn read<'c>(addon: &Addon, env: Env<'c>, arguments: Arguments<'c>) -> Result<Value<'c>> {
+pub(crate) fn read<'c>(addon: &Addon, env: &'c Env, arguments: Arguments<'c>) -> Result<Unknown<'c>> {
     look_up(addon, env, arguments, |projection, record| {
         addon.tapes.send(env, |tape| projection.write(tape, record))
     })
 }
 
-pub(crate) fn read_field<'c>(addon: &Addon, env: Env<'c>, arguments: Arguments<'c>) -> Result<Value<'c>> {
+pub(crate) fn read_field<'c>(addon: &Addon, env: &'c Env, arguments: Arguments<'c>) -> Result<Unknown<'c>> {
     look_up(addon, env, arguments, |projection, record| projection.field(addon, env, record))
 }
 
@@ -96,72 +97,71 @@ pub(crate) fn read_field<'c>(addon: &Addon, env: Env<'c>, arguments: Arguments<'
 #[inline(always)]
 fn look_up<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [state, projection, key, _]: Arguments<'c>,
-    convert: impl FnOnce(&Projection, StructReader<'_>) -> Result<Value<'c>>,
-) -> Result<Value<'c>> {
+    convert: impl FnOnce(&Projection, StructReader<'_>) -> Result<Unknown<'c>>,
+) -> Result<Unknown<'c>> {
     let (states, projections) = (addon.states.borrow(), addon.projections.borrow());
-    let (state, projection) = (states.state(env.handle(state)?)?, projections.get(env.handle(projection)?)?);
+    let (state, projection) = (states.state(handle_of(state)?)?, projections.get(handle_of(projection)?)?);
     let table = &state.tables()[projection.table];
     let found = keys::find(
-        env,
         state.schema(),
         table,
         key,
         #[inline(always)]
         |bytes| table.read_by_key(bytes, &projection.wanted, |record| convert(projection, record)),
     );
-    found?.unwrap_or_else(|| env.undefined())
+    found?.unwrap_or_else(|| create(env, ()))
 }
 
 pub(crate) fn has<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [state, table, key, _]: Arguments<'c>,
-) -> Result<Value<'c>> {
+) -> Result<Unknown<'c>> {
     let states = addon.states.borrow();
-    let state = states.state(env.handle(state)?)?;
-    let table = &state.tables()[env.handle(table)?];
-    env.boolean(keys::find(env, state.schema(), table, key, |bytes| table.get_bytes(bytes))?.is_some())
+    let state = states.state(handle_of(state)?)?;
+    let table = &state.tables()[handle_of(table)?];
+    create(env, keys::find(state.schema(), table, key, |bytes| table.get_bytes(bytes))?.is_some())
 }
 
 pub(crate) fn part_of<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [state, table, key, count]: Arguments<'c>,
-) -> Result<Value<'c>> {
+) -> Result<Unknown<'c>> {
     let states = addon.states.borrow();
-    let state = states.state(env.handle(state)?)?;
-    let table = &state.tables()[env.handle(table)?];
-    let part = keys::part_of(env, state.schema(), table, key, env.handle(count)? as u32)?;
-    env.unsigned(part.index().into())
+    let state = states.state(handle_of(state)?)?;
+    let table = &state.tables()[handle_of(table)?];
+    let part = keys::part_of(state.schema(), table, key, handle_of(count)? as u32)?;
+    unsigned(env, part.index().into())
 }
 
 pub(crate) fn first<'c>(
     addon: &Addon,
-    env: Env<'c>,
+    env: &'c Env,
     [state, index, key, projection]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let (searched, states) = (Searched::new(env, key)?, addon.states.borrow());
-    let state = states.state(env.handle(state)?)?;
-    let (projections, position) = (addon.projections.borrow(), env.handle(index)?);
+) -> Result<Unknown<'c>> {
+    let (searched, states) = (Searched::new(key)?, addon.states.borrow());
+    let state = states.state(handle_of(state)?)?;
+    let (projections, position) = (addon.projections.borrow(), handle_of(index)?);
     let found = if let Some(index) = intervals_at(state, position) {
         let (equal, point) = searched.point(index)?;
         index.get_for(&equal, point)
     } else {
         state.indexes()[position].get(&searched.values())
     };
-    let Some(row) = found.map_err(Failure::of)? else { return env.undefined() };
-    let projection = projections.get(env.handle(projection)?)?;
+    let Some(row) = found.map_err(Failure::of)? else { return create(env, ()) };
+    let projection = projections.get(handle_of(projection)?)?;
     addon.tapes.send(env, |tape| projection.write_row(tape, row))
 }
 
-pub(crate) fn release<'c>(addon: &Addon, env: Env<'c>, [state, ..]: Arguments<'c>) -> Result<Value<'c>> {
-    drop_in_background(addon.states.borrow_mut().0.get_mut(env.handle(state)?).and_then(Option::take));
-    env.undefined()
+pub(crate) fn release<'c>(addon: &Addon, env: &'c Env, [state, ..]: Arguments<'c>) -> Result<Unknown<'c>> {
+    drop_in_background(addon.states.borrow_mut().0.get_mut(handle_of(state)?).and_then(Option::take));
+    create(env, ())
 }
 
-pub(crate) fn adjust_memory<'c>(_: &Addon, env: Env<'c>, [bytes, ..]: Arguments<'c>) -> Result<Value<'c>> {
-    env.adjust_external_memory(env.as_safe_integer(bytes).unwrap_or(0));
-    env.undefined()
+pub(crate) fn adjust_memory<'c>(_: &Addon, env: &'c Env, [bytes, ..]: Arguments<'c>) -> Result<Unknown<'c>> {
+    env.adjust_external_memory(argument(bytes)?)?;
+    create(env, ())
 }

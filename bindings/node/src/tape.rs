@@ -15,7 +15,7 @@
 //!
 //! The first cell is 1 if the shared array is too short. All cells are then in a buffer, the last value.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 
 use encoding_rs::mem::convert_utf8_to_utf16_without_replacement;
@@ -24,10 +24,13 @@ use hollowcast::internal::tools::conversion::{
 };
 use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::Schema;
+use napi::bindgen_prelude::{Buffer, FunctionRef, JsValuesTupleIntoVec};
+use napi::sys::{napi_env, napi_value};
+use napi::{Env, JsValue, Unknown};
 use smallvec::SmallVec;
 
 use crate::failure::{Failure, Result};
-use crate::node_api::{Env, MAX_SAFE_INTEGER, Reference, Value};
+use crate::values::{MAX_SAFE_INTEGER, buffer, create, signed, unsigned};
 
 /// The most values that are passed as arguments, which lie on the stack.
 const MOST_ARGUMENTS: usize = 1024;
@@ -52,27 +55,38 @@ impl CompiledSchema {
     }
 }
 
+/// A function that returns its arguments, which is faster than setting each element of an array.
+pub(crate) type ArrayOf = FunctionRef<Spread, Unknown<'static>>;
+
+/// Any number of arguments.
+pub(crate) struct Spread(Vec<napi_value>);
+
+impl JsValuesTupleIntoVec for Spread {
+    fn into_vec(self, _: napi_env) -> napi::Result<Vec<napi_value>> {
+        Ok(self.0)
+    }
+}
+
 /// Sends the tapes of one thread.
 pub(crate) struct Tapes {
-    /// The `ArrayBuffer` of the cells.
-    shared: Reference,
-    /// A function that returns its arguments, which is faster than setting each element of an array.
-    array_of: Reference,
+    /// The bytes of the shared array.
+    shared: RefCell<Buffer>,
+    array_of: ArrayOf,
     /// The empty buffers of the last tape: cells, ASCII texts and other texts.
     spare: Cell<(Vec<f64>, Vec<u8>, Vec<u16>)>,
 }
 
 impl Tapes {
-    pub(crate) fn new(shared: Reference, array_of: Reference) -> Self {
-        Self { shared, array_of, spare: Cell::default() }
+    pub(crate) fn new(shared: Buffer, array_of: ArrayOf) -> Self {
+        Self { shared: shared.into(), array_of, spare: Cell::default() }
     }
 
     /// Lets `write` fill a tape, and returns its values: an array, or else the only one, or false for none.
     pub(crate) fn send<'c>(
         &self,
-        env: Env<'c>,
+        env: &'c Env,
         write: impl FnOnce(&mut Tape<'c>) -> Result<()>,
-    ) -> Result<Value<'c>> {
+    ) -> Result<Unknown<'c>> {
         let (cells, ascii, wide) = self.spare.take();
         let mut tape = Tape {
             env,
@@ -85,28 +99,37 @@ impl Tapes {
         };
         tape.flag(false);
         write(&mut tape)?;
-        let shared = self.shared.value(env)?;
-        if env.copy_numbers(&tape.cells, shared) {
+        if self.share(&tape.cells) {
             tape.cells.clear();
             self.spare.set((tape.cells, tape.ascii.units, tape.wide.units));
         } else {
-            env.copy_numbers(&[1.0], shared);
-            tape.values.push(env.buffer_of_numbers(&tape.cells)?);
+            self.share(&[1.0]);
+            tape.values.push(buffer(env, bytemuck::cast_slice(&tape.cells))?);
         }
         match tape.values[..] {
-            [] => env.boolean(false),
+            [] => create(env, false),
             [only] => Ok(only),
-            _ if tape.values.len() <= MOST_ARGUMENTS => env.call(self.array_of.value(env)?, &tape.values),
-            _ => env.array(&tape.values),
+            _ if tape.values.len() <= MOST_ARGUMENTS => Ok(self
+                .array_of
+                .borrow_back(env)?
+                .call(Spread(tape.values.iter().map(JsValue::raw).collect()))?),
+            _ => create(env, tape.values.into_vec()),
         }
+    }
+
+    /// Overwrites the beginning of the shared array. Returns false if it is too short.
+    #[inline]
+    fn share(&self, cells: &[f64]) -> bool {
+        let bytes: &[u8] = bytemuck::cast_slice(cells);
+        self.shared.borrow_mut().get_mut(..bytes.len()).map(|start| start.copy_from_slice(bytes)).is_some()
     }
 }
 
 /// The records of one call.
 pub(crate) struct Tape<'c> {
-    env: Env<'c>,
+    env: &'c Env,
     cells: Vec<f64>,
-    values: SmallVec<[Value<'c>; 4]>,
+    values: SmallVec<[Unknown<'c>; 4]>,
     /// Apart from other texts, because V8 then stores one byte for each character.
     ascii: Joined<u8>,
     wide: Joined<u16>,
@@ -238,25 +261,25 @@ impl<'c> Tape<'c> {
             PlannedValue::Signed(number) if number.unsigned_abs() <= MAX_SAFE_INTEGER => {
                 self.cells.push(number as f64);
             }
-            PlannedValue::Signed(number) => self.escape(self.env.signed(number)?)?,
+            PlannedValue::Signed(number) => self.escape(signed(self.env, number)?)?,
             PlannedValue::Unsigned(number) if number <= MAX_SAFE_INTEGER => self.cells.push(number as f64),
-            PlannedValue::Unsigned(number) => self.escape(self.env.unsigned(number)?)?,
-            PlannedValue::Float(number) if number.is_nan() => self.escape(self.env.number(number)?)?,
+            PlannedValue::Unsigned(number) => self.escape(unsigned(self.env, number)?)?,
+            PlannedValue::Float(number) if number.is_nan() => self.escape(create(self.env, number)?)?,
             PlannedValue::Float(number) => self.cells.push(number),
             PlannedValue::Text(text) => {
                 if !self.join(text.bytes)? {
-                    self.escape(self.env.string(text.to_str()?)?)?;
+                    self.escape(create(self.env, text.to_str()?)?)?;
                 }
             }
-            PlannedValue::Data(bytes) => self.escape(self.env.buffer(bytes)?)?,
+            PlannedValue::Data(bytes) => self.escape(buffer(self.env, bytes)?)?,
             PlannedValue::Enum(index, number) => {
                 match compiled.schema.enumeration(index).enumerants.get(usize::from(number)) {
                     Some(name) => {
                         if !self.join(name.as_bytes())? {
-                            self.escape(self.env.string(name)?)?;
+                            self.escape(create(self.env, name.as_str())?)?;
                         }
                     }
-                    None => self.escape(self.env.number(number.into())?)?,
+                    None => self.escape(create(self.env, number)?)?,
                 }
             }
             PlannedValue::Struct(structure, inner) => {
@@ -269,7 +292,7 @@ impl<'c> Tape<'c> {
     }
 
     /// Writes a value that no cell can hold.
-    fn escape(&mut self, value: Value<'c>) -> Result<()> {
+    fn escape(&mut self, value: Unknown<'c>) -> Result<()> {
         if self.values.len() >= MOST_ELEMENTS as usize {
             return Err(Failure::new("INVALID", "a record has too many values; select fewer of its fields"));
         }
@@ -320,13 +343,13 @@ impl<'c> Tape<'c> {
     }
 
     fn reserve_value(&mut self) -> Result<usize> {
-        self.values.push(self.env.undefined()?);
+        self.values.push(create(self.env, ())?);
         Ok(self.values.len() - 1)
     }
 
     fn end_ascii(&mut self) -> Result<()> {
         if !self.ascii.units.is_empty() {
-            self.values[self.ascii.slot] = self.env.latin1_string(&self.ascii.units)?;
+            self.values[self.ascii.slot] = self.env.create_string_latin1(&self.ascii.units)?.to_unknown();
             self.ascii.units.clear();
         }
         Ok(())
@@ -334,7 +357,7 @@ impl<'c> Tape<'c> {
 
     fn end_wide(&mut self) -> Result<()> {
         if !self.wide.units.is_empty() {
-            self.values[self.wide.slot] = self.env.utf16_string(&self.wide.units)?;
+            self.values[self.wide.slot] = self.env.create_string_utf16(&self.wide.units)?.to_unknown();
             self.wide.units.clear();
         }
         Ok(())
