@@ -95,7 +95,7 @@ pub mod cache {
 
 pub mod consumer {
     pub use crate::consumer::builder::ConsumerSettings;
-    pub use crate::consumer::meter::{Family, Meter, Sample};
+    pub use crate::consumer::meter::{BUCKETS, Family, METRICS, Meter, Sample};
 }
 
 pub mod error {

@@ -7,7 +7,6 @@ use hollowcast::Dataset;
 use hollowcast::announce::Bus;
 use hollowcast::internal::announce::FLUSH_TIMEOUT;
 use hollowcast::internal::tasks;
-use prometheus::GaugeVec;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -15,12 +14,6 @@ use crate::metrics::Metrics;
 
 /// The time between two checks for undelivered announcements.
 const PAUSE: Duration = Duration::from_secs(1);
-
-/// Registers the gauge.
-#[must_use]
-pub fn gauge(metrics: &Metrics) -> GaugeVec {
-    metrics.gauge("hollowcast_bus_failing", &["dataset"], "1 while announcements do not get through the bus, so that versions arrive only by polling. The log has the reason. Absent without a bus.")
-}
 
 /// Shows whether the announcements of a writer are delivered, until the result is dropped.
 ///
@@ -32,7 +25,7 @@ pub fn watch(
     bus: Option<&Arc<dyn Bus>>,
 ) -> Option<AbortOnDropHandle<()>> {
     let bus = Arc::clone(bus?);
-    let failing = gauge(metrics).with_label_values(&[dataset.name()]);
+    let failing = metrics.consumer_gauge("hollowcast_bus_failing").with_label_values(&[dataset.name()]);
     Some(tasks::spawn("bus metric", (bus, failing), |(bus, failing)| {
         Box::pin(async move {
             loop {

@@ -1,12 +1,13 @@
 //! Metrics in the text format of Prometheus.
 //!
-//! A metric is defined where a service registers it. `docs/metrics.md` is generated from the definitions.
+//! A metric is defined where a service registers it, unless consumers have it too. `docs/metrics.md` is generated from the definitions.
 
 use std::fmt::Write;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hollowcast::Error;
 use hollowcast::internal::cache::CacheError;
+use hollowcast::internal::consumer::{BUCKETS, Family, METRICS, Meter, Sample};
 use hollowcast::internal::tasks;
 use hollowcast::producer::ProducerError;
 use prometheus::core::Collector;
@@ -15,9 +16,6 @@ use prometheus::{GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, Opts, Reg
 
 use crate::log_queue;
 
-/// Upper limits of the buckets of all histograms, in seconds: from a search in memory to the first load of a large dataset.
-const BUCKETS: [f64; 15] =
-    [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 60.0, 300.0];
 /// Further buckets for requests, because a lookup takes some tens of microseconds.
 const LOOKUP_BUCKETS: [f64; 6] = [1e-5, 2.5e-5, 5e-5, 1e-4, 2.5e-4, 5e-4];
 
@@ -35,6 +33,8 @@ struct Parts {
     definitions: Vec<Definition>,
     /// Update gauges before the metrics are read.
     updates: Vec<Box<dyn Fn() + Send>>,
+    /// Return the samples of consumers.
+    meters: Vec<Box<dyn Fn() -> Vec<Sample> + Send>>,
 }
 
 /// A metric as users know it.
@@ -50,8 +50,7 @@ impl Metrics {
     #[must_use]
     pub fn new() -> Self {
         let metrics = Self::default();
-        let help = "Always 1; the label is the release that runs.";
-        let build = metrics.gauge("hollowcast_build_info", &["version"], help);
+        let build = metrics.consumer_gauge("hollowcast_build_info");
         build.with_label_values(&[env!("CARGO_PKG_VERSION")]).set(1.0);
         let help = "Panics of background tasks. Each is a bug, and the log names the task.";
         metrics.counter_from("hollowcast_task_panics_total", help, tasks::panics);
@@ -71,6 +70,22 @@ impl Metrics {
     pub fn gauge(&self, name: &'static str, labels: &'static [&'static str], help: &'static str) -> GaugeVec {
         self.define(Definition { name, kind: "gauge", labels, help });
         self.register(GaugeVec::new(Opts::new(name, help), labels).expect("valid names"))
+    }
+
+    /// Registers a gauge that consumers have too, with their labels and help.
+    #[must_use]
+    pub fn consumer_gauge(&self, name: &str) -> GaugeVec {
+        let (name, _, labels, help) =
+            METRICS.into_iter().find(|metric| metric.0 == name).expect("consumers have the metric");
+        self.gauge(name, labels, help)
+    }
+
+    /// Registers all metrics that a [`Meter`] has for a dataset. `samples` returns their values, and must not register metrics.
+    pub fn include_meters(&self, samples: impl Fn() -> Vec<Sample> + Send + 'static) {
+        for (name, kind, labels, help) in METRICS.into_iter().filter(|metric| metric.2.contains(&"dataset")) {
+            self.define(Definition { name, kind, labels, help });
+        }
+        self.parts().meters.push(Box::new(samples));
     }
 
     /// Registers a counter, whose name ends with `_total`.
@@ -145,9 +160,9 @@ impl Metrics {
         // The lock keeps another reader from a half-updated gauge.
         let parts = self.parts();
         parts.updates.iter().for_each(|update| update());
-        TextEncoder::new()
-            .encode_to_string(&without_retired(self.registry.gather()))
-            .expect("registered metrics are valid")
+        let registered = TextEncoder::new().encode_to_string(&without_retired(self.registry.gather()));
+        let samples = parts.meters.iter().flat_map(|samples| samples()).collect();
+        Meter::text(Family::group(samples)) + &registered.expect("registered metrics are valid")
     }
 
     /// Returns the definitions as a table in Markdown, for the documentation.
@@ -200,8 +215,7 @@ impl SpaceMetric {
     /// Registers the metric.
     #[must_use]
     pub fn new(metrics: &Metrics) -> Self {
-        let help = "Space that the next version needs in addition to the versions in use, while the disk lacks it. Otherwise 0.";
-        Self(metrics.gauge("hollowcast_state_directory_needed_bytes", &["dataset"], help))
+        Self(metrics.consumer_gauge("hollowcast_state_directory_needed_bytes"))
     }
 
     /// Shows the result of the last attempt to load or publish a version.

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
+pub use definitions::{BUCKETS, METRICS};
 pub use family::{Family, Sample};
 
 use super::{Consumer, Packing, Refresh, RefreshListener, Replacement, Signed};
@@ -16,15 +17,15 @@ use crate::cache::CacheError;
 use crate::consumer::internals::ConsumerInternals;
 use crate::environment::milliseconds;
 use crate::error::{Error, redact};
+use crate::state::State;
 use crate::store::trust::DatasetTrust;
-use definitions::{BUCKETS, METRICS};
 
 /// The state directory is listed at most this often, because it can have thousands of files.
 const LISTING_PAUSE: Duration = Duration::from_secs(5);
 /// The resident bytes are counted again after so many times the duration of the last count, which grows with the data.
 const COUNTING_PAUSE: u32 = 100;
 
-/// Gives the metrics that `hollowcast serve` has for a dataset. Add it to one consumer as a listener.
+/// Gives the metrics of a dataset. Add it to its consumer as a listener.
 #[derive(Default)]
 pub struct Meter {
     label: Option<String>,
@@ -38,7 +39,7 @@ pub struct Meter {
     resident: Mutex<Option<(Duration, Packing, u64)>>,
 }
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 struct Counts {
     routes: BTreeMap<&'static str, u64>,
     failures: BTreeMap<String, u64>,
@@ -93,20 +94,26 @@ impl Meter {
             labels: Vec::new(),
             value: bytes as f64,
         }));
-        let (mut samples, counts) = (Samples { dataset, all }, locked(&self.counts).clone());
+        all.extend(self.samples(dataset, Some(consumer), Some(&consumer.read())));
+        Family::group(all)
+    }
+
+    /// Returns the samples that have the label `dataset`. Until a consumer has started, there are only those of its attempts.
+    ///
+    /// `served` is the state that the program answers from.
+    #[must_use]
+    pub fn samples(&self, dataset: &str, consumer: Option<&Consumer>, served: Option<&State>) -> Vec<Sample> {
+        let mut samples = Samples { dataset, all: Vec::new() };
+        locked(&self.counts).add_to(&mut samples);
+        let Some(consumer) = consumer else { return samples.all };
         add_gauges(consumer, &mut samples);
+        let Some(state) = served else { return samples.all };
+        add_version(consumer, state, &mut samples);
         if let Some(packing) = consumer.packing() {
             samples.add("dataset_packed", &[], (packing == Packing::Finished).into());
             samples.add("dataset_resident_bytes", &[], self.resident_bytes(consumer, packing) as f64);
         }
-        counts.add_to(&mut samples);
-        let families = METRICS.into_iter().map(|(name, kind, help)| {
-            let is_own = |sample: &mut Sample| {
-                sample.name == name || kind == "histogram" && sample.name.starts_with(name)
-            };
-            Family { name, kind, help, samples: samples.all.extract_if(.., is_own).collect() }
-        });
-        families.filter(|family| !family.samples.is_empty()).collect()
+        samples.all
     }
 
     /// Returns the text format of Prometheus. Families of the same name are merged, and only the first sample of a series counts.
@@ -136,19 +143,10 @@ impl Meter {
     }
 }
 
-fn add_gauges(consumer: &Consumer, samples: &mut Samples<'_>) {
-    let seconds = |at: SystemTime| milliseconds(at) as f64 / 1000.0;
-    let state = consumer.read();
+fn add_version(consumer: &Consumer, state: &State, samples: &mut Samples<'_>) {
     samples.add("dataset_version", &[], state.version().0 as f64);
-    samples.add("dataset_newest_version", &[], consumer.newest().0 as f64);
-    samples.add("dataset_target_version", &[], consumer.target().0 as f64);
     if let Some(manifest) = &*consumer.shared.manifest.load() {
         samples.add("dataset_created_timestamp_seconds", &[], manifest.created_at_ms as f64 / 1000.0);
-    }
-    samples.add("dataset_confirmed_timestamp_seconds", &[], seconds(consumer.confirmed_at()));
-    if let Some(hold) = consumer.hold() {
-        let reason = hold.reason.name().replace('-', "_");
-        samples.add("dataset_hold_info", &[("reason", &reason), ("by", &hold.by)], 1.0);
     }
     if let Some(part) = state.filter().part() {
         samples.add("dataset_part_info", &[("part", &part.to_string())], 1.0);
@@ -157,6 +155,17 @@ fn add_gauges(consumer: &Consumer, samples: &mut Samples<'_>) {
         samples.add("dataset_records", &[("type", table.name())], table.len() as f64);
     }
     samples.add("dataset_memory_bytes", &[], state.memory_bytes() as f64);
+}
+
+fn add_gauges(consumer: &Consumer, samples: &mut Samples<'_>) {
+    let seconds = |at: SystemTime| milliseconds(at) as f64 / 1000.0;
+    samples.add("dataset_newest_version", &[], consumer.newest().0 as f64);
+    samples.add("dataset_target_version", &[], consumer.target().0 as f64);
+    samples.add("dataset_confirmed_timestamp_seconds", &[], seconds(consumer.confirmed_at()));
+    if let Some(hold) = consumer.hold() {
+        let reason = hold.reason.name().replace('-', "_");
+        samples.add("dataset_hold_info", &[("reason", &reason), ("by", &hold.by)], 1.0);
+    }
     samples.add("dataset_retired_states", &[], consumer.retired().count as f64);
     samples.add("dataset_unfilled_fields", &[], consumer.shared.field_watch.unfilled().1.len() as f64);
     if let Some(status) = consumer.bus_status() {

@@ -34,7 +34,7 @@ use wildcard::Wildcard;
 /// Names that the service needs for itself.
 const RESERVED: [&str; 5] = ["api", "assets", "healthz", "metrics", "readyz"];
 
-/// Creates a listener for the refreshes of a dataset, such as its metrics.
+/// Creates a listener for the refreshes of a dataset, such as the one that logs them.
 pub type ListenerOf = Arc<dyn Fn(&Dataset) -> Arc<dyn RefreshListener> + Send + Sync>;
 
 /// One or more datasets to follow.

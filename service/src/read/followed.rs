@@ -13,9 +13,8 @@ use std::time::{Instant, SystemTime};
 
 use arc_swap::{ArcSwapOption, Guard};
 use hollowcast::consumer::{Memory, Packing};
-use hollowcast::internal::announce::BusStatus;
+use hollowcast::internal::consumer::{Meter, Sample};
 use hollowcast::internal::loader::VersionLoader;
-use hollowcast::internal::prelude::*;
 use hollowcast::schema::TypeFilter;
 use hollowcast::signing::Signed;
 use hollowcast::{Consumer, Dataset, State};
@@ -48,6 +47,8 @@ pub struct Followed {
     loader: VersionLoader,
     /// Set when there is a first version.
     consumer: OnceLock<Consumer>,
+    /// Also counts the attempts to start the consumer.
+    meter: Arc<Meter>,
     current: ArcSwapOption<Prepared>,
     /// States that the consumer keeps for a while, so that they need not be loaded.
     replaced: Mutex<Vec<Weak<State>>>,
@@ -88,6 +89,7 @@ impl Followed {
             by_time: VersionsByTime::default(),
             loader,
             consumer: OnceLock::new(),
+            meter: Meter::new(None),
             current: ArcSwapOption::empty(),
             replaced: Mutex::default(),
             older: Arc::clone(older),
@@ -177,9 +179,9 @@ impl Followed {
         self.consumer.get()?.signed()
     }
 
-    /// `None` without a bus, and until the first version is loaded.
-    pub(crate) fn is_bus_failing(&self) -> Option<bool> {
-        Some(self.consumer.get()?.bus_status()? != BusStatus::Working)
+    /// Returns the values of its metrics.
+    pub(crate) fn samples(&self) -> Vec<Sample> {
+        self.meter.samples(self.name(), self.consumer.get(), self.state().as_deref())
     }
 
     /// Tells whether the rows are packed yet; `None` for plain rows, and until the first version is loaded.
@@ -192,19 +194,9 @@ impl Followed {
         self.consumer.get().map(|consumer| consumer.status().unfilled_fields).unwrap_or_default()
     }
 
-    /// Tells whether the reports cannot reach the controllers of rollouts.
-    pub(crate) fn is_report_failing(&self) -> bool {
-        self.consumer.get().is_some_and(Consumer::is_report_failing)
-    }
-
     /// Returns the stored rules, from memory.
     pub(crate) fn rules(&self) -> super::KnownRules {
         self.past.rules()
-    }
-
-    /// Tells whether the dataset has signatures that are not checked.
-    pub(crate) fn ignores_signatures(&self) -> bool {
-        self.dataset.ignores_signatures()
     }
 
     /// Returns who has signed the dataset, from memory.

@@ -7,17 +7,6 @@ use hollowcast::internal::log::{self, LogEntry, Target};
 use super::answers::{Event, EventKind, Hold, HoldReason, Rollout, Time};
 
 impl HoldReason {
-    /// Returns the name in JSON and in metrics.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Pinned => "pinned",
-            Self::HeldBack => "held_back",
-            Self::RollingOut => "rolling_out",
-            Self::Halted => "halted",
-            Self::TakenBack => "taken_back",
-        }
-    }
-
     /// Returns the words for people.
     pub(crate) fn text(self) -> &'static str {
         match self {

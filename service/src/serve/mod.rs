@@ -10,7 +10,6 @@ mod journal;
 mod monitoring;
 mod part;
 mod ready;
-mod refreshes;
 mod settings;
 mod traceparent;
 
@@ -22,7 +21,6 @@ use hollowcast::announce::Bus;
 use tokio_util::sync::CancellationToken;
 
 pub use access::{AccessConfiguration, TlsConfiguration};
-use gauges::Gauges;
 pub use indexes::IndexesConfiguration;
 pub use part::PartConfiguration;
 pub use settings::{HttpTable, ServeSettings};
@@ -48,7 +46,7 @@ impl ServeSettings {
         let shutdown = shutdown::on_signal().context("signals cannot be received")?;
         let server = Server::bind(self.http.server.listen).await?;
         let metrics = Metrics::new();
-        let mut listeners = vec![journal::listeners(shutdown.clone()), refreshes::listeners(&metrics)];
+        let mut listeners = vec![journal::listeners(shutdown.clone())];
         listeners.extend(self.exec.clone().map(|line| command::listeners(line, exec_timeout, &metrics)));
         let options = Options {
             sources,
@@ -77,9 +75,7 @@ pub async fn answer(
     metrics: &Metrics,
     shutdown: CancellationToken,
 ) -> Result<(), ConfigurationError> {
-    let gauges = Gauges::new(metrics);
-    let shown = datasets.clone();
-    metrics.before_reading(move || gauges.update(&shown));
+    gauges::register(metrics, &datasets);
     // The service leaves at once, so that it is no death if it is killed while requests end.
     let left = async {
         shutdown.cancelled().await;
@@ -97,11 +93,13 @@ mod tests {
     use crate::http::{Guard, Reloader, Token};
     use crate::metrics::assert_documented;
 
-    #[test]
-    fn metrics_are_documented() {
+    #[tokio::test]
+    async fn metrics_are_documented() {
         let metrics = Metrics::default();
         let configuration = ServeSettings::load(None).unwrap();
-        let _ = (Gauges::new(&metrics), refreshes::listeners(&metrics));
+        let folder = tempfile::tempdir().unwrap();
+        let options = Options { state_directory: Some(folder.path().join("state")), ..Options::default() };
+        gauges::register(&metrics, &Datasets::start(options).unwrap());
         let _ = command::listeners(String::new(), EXEC_TIMEOUT, &metrics);
         let token = Token::open(&configuration.http.server, None, &Reloader::new(&metrics)).unwrap();
         let _ = Guard::new(&configuration.http.server, &metrics, token);

@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use super::METRICS;
+
 /// A metric with its samples.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Family {
@@ -13,6 +15,20 @@ pub struct Family {
     pub help: &'static str,
     /// There is at least one.
     pub samples: Vec<Sample>,
+}
+
+impl Family {
+    /// Returns the metrics that have some of these samples.
+    #[must_use]
+    pub fn group(mut samples: Vec<Sample>) -> Vec<Self> {
+        let families = METRICS.into_iter().map(|(name, kind, _, help)| {
+            let is_own = |sample: &mut Sample| {
+                sample.name == name || kind == "histogram" && sample.name.starts_with(name)
+            };
+            Self { name, kind, help, samples: samples.extract_if(.., is_own).collect() }
+        });
+        families.filter(|family| !family.samples.is_empty()).collect()
+    }
 }
 
 /// The value of one series.

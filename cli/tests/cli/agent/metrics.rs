@@ -127,19 +127,29 @@ async fn a_meter_has_the_series_and_values_of_the_read_service() {
     assert!(merged.contains(versions), "{merged}");
 }
 
-/// The page is generated from the read service, and also has the metrics that the test above does not cause.
 #[test]
-fn a_meter_defines_all_metrics_of_the_page() {
-    let definitions = include_str!("../../../../src/consumer/meter/definitions.rs");
-    let (page, _) = include_str!("../../../../docs/metrics.md").split_once("## Producer service").unwrap();
-    let rows = page.lines().filter_map(|line| line.strip_prefix("| `hollowcast_")?.strip_suffix(" |"));
-    let of_services = ["http_", "exec_", "log_", "task_", "listing_", "dataset_retired_timestamp"];
-    let rows: Vec<_> = rows.filter(|row| !of_services.iter().any(|prefix| row.starts_with(prefix))).collect();
-    for row in &rows {
-        let cells: Vec<_> = row.split(" | ").collect();
-        let expected =
-            format!("(\"hollowcast_{}\", {:?}, {:?})", cells[0].trim_matches('`'), cells[1], cells[3]);
-        assert!(definitions.contains(&expected), "{expected}");
+fn the_service_counts_failures_before_its_first_version_with_the_documented_labels() {
+    let sandbox = published();
+    let aside = sandbox.folder().join("aside");
+    fs::rename(sandbox.dataset(), &aside).unwrap();
+    let mut command = sandbox.command("serve");
+    let service = Service::spawn(&sandbox, "serve", command.env("HOLLOWCAST_HTTP_LISTEN", "127.0.0.1:0"));
+    service.answers("/metrics", "hollowcast_refresh_failures_total{dataset=\"airports\",kind=");
+    let failing = service.get("/metrics");
+    assert!(failing.contains("\nhollowcast_refresh_failing{dataset=\"airports\"} 1\n"), "{failing}");
+    assert!(failing.contains("\nhollowcast_state_directory_bytes "), "{failing}");
+    assert!(!failing.contains("hollowcast_dataset_version"), "{failing}");
+    fs::rename(&aside, sandbox.dataset()).unwrap();
+    service.answers("/metrics", "hollowcast_dataset_version{dataset=\"airports\"} 1");
+
+    let (page, served) = (include_str!("../../../../docs/metrics.md"), service.get("/metrics"));
+    assert!(served.contains("hollowcast_refresh_failures_total{"), "{served}");
+    let samples =
+        served.lines().filter(|line| line.starts_with("hollowcast_") && !line.contains("_duration_"));
+    for (name, labels) in samples.filter_map(|line| line.split_once('{')) {
+        let labels: Vec<_> =
+            labels.split(',').map(|label| format!("`{}`", label.split('=').next().unwrap())).collect();
+        let row = page.lines().find(|row| row.starts_with(&format!("| `{name}` |"))).expect(name);
+        assert_eq!(row.split(" | ").nth(2), Some(&*labels.join(", ")), "{name}");
     }
-    assert_eq!(rows.len(), definitions.matches("(\"hollowcast_").count());
 }

@@ -1,6 +1,5 @@
 //! Follows a dataset and shows each new version to readers.
 
-use std::iter;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
@@ -72,7 +71,7 @@ impl Followed {
     ) -> Consumer {
         let own: Arc<dyn RefreshListener> = Arc::new(Listener(Arc::downgrade(self)));
         let others = options.listeners.iter().map(|listener| listener(&self.dataset));
-        let listeners: Vec<_> = iter::once(own).chain(others).collect();
+        let listeners: Vec<_> = [own, Arc::clone(&self.meter) as _].into_iter().chain(others).collect();
         let filter = self.loader.filter();
         let partial_types = filter.partial_types().map(str::to_owned).collect();
         let settings = ConsumerSettings {
