@@ -106,7 +106,8 @@ class Trial:
         self.prepare(setup)
         options = [f"--store-option={name}={value}" for name, value in self.options.items()]
         command = [str(self.program), "check", f"{scheme}://bucket/d", "--read-only", "--log=debug", *options]
-        ended = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, check=False)
+        # Piped records must not reach a program that prints credentials.
+        ended = subprocess.run(command, input="id\n1\n", capture_output=True, text=True, timeout=PATIENCE, check=False)
         found, output = self.identity(), ended.stdout + ended.stderr
         is_right = found == setup.identity and setup.says in output and SECRET not in output
         is_right &= ended.returncode == (3 if found == ERROR else 0)
@@ -184,6 +185,7 @@ def isolate() -> None:
 
 def main(program: str, part: str = "") -> int:
     isolate()
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     with tempfile.TemporaryDirectory() as folder:
         trial = Trial(Path(program).resolve(), Path(folder))
         table = {"s3": AWS, "gs": GOOGLE, "az": AZURE}

@@ -22,7 +22,6 @@ class Cloud:
         self.callers: list[str] = []
         self.lifetime = 3600
         self.is_throttled = False
-        self.has_dropped = False
         new = "openssl req -x509 -newkey rsa:2048 -nodes -days 2"
         for command in (
             f"{new} -subj /CN=authority -addext keyUsage=keyCertSign -keyout ca.key -out ca.pem",
@@ -65,6 +64,8 @@ class Request(BaseHTTPRequestHandler):
         self.send_header("Content-Type", "text/xml" if isinstance(answer, str) else "application/json")
         self.send_header("Content-Length", str(len(content)))
         self.send_header("Metadata-Flavor", "Google")
+        if url.path == "/latest/api/token":
+            self.send_header("x-aws-ec2-metadata-token-ttl-seconds", "21600")
         self.send_header("ETag", '"1"')
         self.end_headers()
         self.wfile.write(content)
@@ -72,16 +73,11 @@ class Request(BaseHTTPRequestHandler):
     do_PUT = do_POST = do_DELETE = do_GET
 
     def is_lost(self, path: str) -> bool:
-        """Imitates bad networks before the metadata service, which the first parts of its endpoint's path name."""
+        """Imitates a hop limit of 1 for the metadata service at `/hop/`."""
         if path.endswith("/latest/api/token") and "/hop/" in path:
             # The answer never arrives, so the client closes the connection.
             self.rfile.read(1)
             return True
-        if "/slow/" in path and path.endswith("/machine"):
-            time.sleep(5)
-        if "/flaky/" in path and path.endswith("/machine"):
-            self.cloud.has_dropped = not self.cloud.has_dropped
-            return self.cloud.has_dropped
         return False
 
     def caller(self) -> str:
@@ -110,10 +106,6 @@ class Request(BaseHTTPRequestHandler):
             return self.sts(form)
         if self.command == "POST" and "revoked" in form.get("subject_token", ""):
             return 400, {"error": "invalid_grant", "error_description": "The token is revoked"}
-        if path == "/v1/proxy/latest/api/token":
-            return 502, ""
-        if path.startswith("/hop/"):
-            return 401, ""
         answer = self.amazon(path, form) or self.oauth(path, form)
         return (200, answer) if answer else (404, "")
 
@@ -133,7 +125,7 @@ class Request(BaseHTTPRequestHandler):
                 return 400, xml(ErrorResponse=xml(Error=xml(Code="Throttling", Message="Wait")))
         proof = [form.get("WebIdentityToken", self.caller()).strip()]
         if "ExternalId" in form:
-            proof += [form["ExternalId"], form["RoleSessionName"], form["DurationSeconds"]]
+            proof += [form["ExternalId"], form["RoleSessionName"]]
         keys = xml(Credentials=xml(**self.keys(f"{role}({';'.join(proof)})", "SessionToken")))
         return 200, xml(**{f"{action}Response": xml(**{f"{action}Result": keys})})
 

@@ -3,7 +3,6 @@
 import hashlib
 import json
 from dataclasses import dataclass
-from textwrap import indent
 
 from mock_cloud import SECRET
 
@@ -93,38 +92,15 @@ PROXY: dict[str, str | None] = {"HTTP_PROXY": "$URL"}
 TRIMMED = (ERROR, "empty variables and surrounding whitespace are ignored")
 DIRECT = (ERROR, "requests for metadata bypass proxies")
 
+# Amazon's SDK has its own tests. These cover each source, their order, and what Hollowcast adds to the SDK.
 AWS = [
     Setup("instance role", {}, "machine+", "EC2 instance"),
-    Setup("IMDSv1", {"AWS_EC2_METADATA_SERVICE_ENDPOINT": "$URL/v1/"}, "machine+"),
-    Setup(
-        "IMDSv1 disabled",
-        {"AWS_EC2_METADATA_SERVICE_ENDPOINT": "$URL/v1/", "AWS_EC2_METADATA_V1_DISABLED": "true"},
-        ERROR,
-        "no credentials",
-    ),
-    Setup("a proxy that fails for tokens", {METADATA: "$URL/v1/proxy/"}, "machine+"),
-    Setup("hop limit", {METADATA: "$URL/v1/hop/"}, "machine+"),
-    Setup("hop limit and only IMDSv2", {METADATA: "$URL/hop/"}, ERROR, "--http-put-response-hop-limit 2"),
-    Setup(
-        "hop limit and IMDSv1 disabled",
-        {METADATA: "$URL/v1/hop/", CONFIG: "[default]\nec2_metadata_v1_disabled = true"},
-        ERROR,
-        "hop limit",
-    ),
-    Setup("metadata timeout", {METADATA: "$URL/v1/slow/", "AWS_METADATA_SERVICE_TIMEOUT": "20"}, "machine+"),
-    Setup("metadata attempts", {METADATA: "$URL/v1/flaky/", "AWS_METADATA_SERVICE_NUM_ATTEMPTS": "2"}, "machine+"),
-    Setup("invalid metadata timeout", {"AWS_METADATA_SERVICE_TIMEOUT": "2s"}, ERROR, "AWS_METADATA_SERVICE_TIMEOUT"),
-    Setup("endpoint before FIPS and dual-stack", ASSUMED | FIPS | DUAL_STACK, "writer(base)+"),
-    Setup("ignored variable", KEYS | {"AWS_MAX_ATTEMPTS": "2"}, "env", "AWS_MAX_ATTEMPTS is ignored"),
-    Setup(
-        "ignored key of a profile",
-        profile(keys("p") + "sts_regional_endpoints = legacy"),
-        "p",
-        'sts_regional_endpoints in the profile "p" is ignored',
-    ),
+    Setup("IMDSv1", {METADATA: "$URL/v1/"}, ERROR, "no credentials", ("machine+", "the SDK only has version 2")),
+    Setup("hop limit", {METADATA: "$URL/hop/"}, ERROR, "hop limit to 2"),
     Setup("metadata disabled", {"AWS_EC2_METADATA_DISABLED": "true"}, ERROR, "AWS_EC2_METADATA_DISABLED"),
     Setup("instance role and proxy", PROXY, "machine+", reference=DIRECT),
     Setup("keys before all else", KEYS | ASSUMED | WEB, "env", "credentials: AWS_ACCESS_KEY_ID"),
+    Setup("keys without metadata", KEYS | {METADATA: "$URL/bucket/"}, "env"),
     Setup("keys with a token", KEYS | {"AWS_SESSION_TOKEN": SECRET}, "env+"),
     Setup("keys and stray tokens", KEYS | {"AWS_SESSION_TOKEN": "", "AWS_TOKEN": SECRET}, "env"),
     Setup("empty keys", dict.fromkeys(KEYS, ""), "machine+"),
@@ -153,18 +129,7 @@ AWS = [
         DEFAULT | {"AWS_SHARED_CREDENTIALS_FILE": "~/other", "~/other": f"[default]\n{keys('other')}"},
         "other",
     ),
-    Setup(
-        "keys in both files",
-        profile(keys("p") + "aws_session_token = t") | {CREDENTIALS: f"[p]\n{keys('file')}"},
-        "file",
-    ),
-    Setup("indented keys", profile(indent(keys("p") + "s3 =\n region = a\n", "  ") + "region = b"), "p@b"),
-    Setup("indented SSO", profile(indent(SESSION, "\t")) | sso_cache("s", 2100), "sso(cached)+"),
-    Setup("colons and capitals", {CREDENTIALS: "[default] text\r\n" + keys("k").replace(" =", ":").upper()}, "K"),
-    Setup("quoted profile", {"AWS_PROFILE": "a b", CONFIG: f"[profile 'a b']\n; old\n{keys('quoted')}"}, "quoted"),
-    Setup("profile with a space", {"AWS_PROFILE": "a b", CREDENTIALS: f"[a b]\n{keys('space')}"}, "space"),
-    Setup("two default profiles", {CONFIG: f"[profile default]\n{keys('a')}region = a\n[default]\n{keys('b')}"}, "b"),
-    Setup("broken file", {CREDENTIALS: f"[default]\n{SECRET}"}, ERROR, "line 2"),
+    Setup("broken file", {CREDENTIALS: f"[default]\n{SECRET}"}, ERROR, "credentials is not valid in line 2"),
     Setup("missing profile", DEFAULT | WEB | {"AWS_PROFILE": "typo"}, ERROR, "AWS_PROFILE"),
     Setup("missing profile and keys", KEYS | {"AWS_PROFILE": "typo"}, "env", "typo", (ERROR, "keys come first")),
     Setup(
@@ -176,45 +141,35 @@ AWS = [
     ),
     Setup("profile that names the machine", profile("credential_source = Ec2InstanceMetadata"), "machine+"),
     Setup(
-        "file of boto 2",
-        {"~/.boto": f"[Credentials]\n{keys('old')}"},
-        "machine+",
-        reference=("old", "only Python reads this file"),
-    ),
-    Setup(
-        "endpoint of a profile",
-        NO_ENDPOINT | profile(role("r", "source_profile = base\nendpoint_url = $URL")),
-        "r(base)+",
-    ),
-    Setup(
         "endpoint in services",
         NO_ENDPOINT | profile(keys("p") + "services = s\n[services s]\ns3 =\n  endpoint_url = $URL"),
         "p",
     ),
     Setup("process", PROCESS, "process", "credential_process"),
     Setup("process and keys", PROCESS | {CREDENTIALS: f"[p]\n{keys('file')}"}, "file"),
-    Setup("process that fails", profile(f"credential_process = false {SECRET}"), ERROR, "credential_process"),
     Setup("process that logs a secret", profile(f"credential_process = cat {SECRET}"), ERROR, "exit status: 1"),
-    Setup("missing process", profile("credential_process = $HOME/gone"), ERROR, "its program exists"),
-    Setup("process on two lines", PROCESS | profile("credential_process = sed 'n ; d'\n $HOME/keys.json"), "process"),
-    Setup("expiry from date", PROCESS | {"~/keys.json": process("p", Expiration="2100-01-01T00:00:00+0100")}, "p"),
-    Setup("expiry from Python", PROCESS | {"~/keys.json": process("p", Expiration="2100-01-01 00:00:00+00:00")}, "p"),
-    Setup("invalid expiry", PROCESS | {"~/keys.json": process("p", Expiration=SECRET)}, ERROR, "Expiration"),
-    Setup("process without JSON", PROCESS | {"~/keys.json": SECRET}, ERROR, "credential_process"),
-    Setup("assumed role before web identity", ASSUMED | WEB, "writer(base)+", "assumed with"),
+    Setup("process without JSON", PROCESS | {"~/keys.json": SECRET}, ERROR, "must print JSON"),
+    Setup(
+        "process that reads its input",
+        PROCESS | profile("credential_process = cat - $HOME/keys.json"),
+        "process",
+    ),
+    Setup("assumed role before web identity", ASSUMED | WEB, "writer(base)+", 'role_arn in the profile "p"'),
+    Setup("endpoint before FIPS and dual-stack", ASSUMED | FIPS | DUAL_STACK, "writer(base)+"),
     Setup(
         "role with parameters",
-        profile(role("r", "source_profile = base\nexternal_id = id\nrole_session_name = job\nduration_seconds = 7200")),
-        "r(base;id;job;7200)+",
+        profile(role("r", "source_profile = base\nexternal_id = id\nrole_session_name = job")),
+        "r(base;id;job)+",
     ),
-    Setup(
-        "chain of roles",
-        profile(role("a", "source_profile = q\n[profile q]") + role("b", "source_profile = base")),
-        "a(b(base)+)+",
-    ),
-    Setup("role with its own keys", profile(role("r", "source_profile = p") + keys("p")), "r(p)+"),
     Setup("role from the instance", profile(role("r", "credential_source = Ec2InstanceMetadata")), "r(machine+)+"),
-    Setup("loop of roles", profile(role("r", "source_profile = p")), ERROR, "loop"),
+    Setup("role without a source", profile(role("r", "source_profile = p")), ERROR, "leads to no credentials"),
+    Setup(
+        "role with an empty endpoint",
+        ASSUMED | {"AWS_ENDPOINT_URL_STS": ""},
+        ERROR,
+        "AWS_ENDPOINT_URL_STS is empty",
+        ("writer(base)+", "the SDK cannot skip an empty variable"),
+    ),
     Setup("refused role", profile(role("denied", "source_profile = base")), ERROR, "Not trusted"),
     Setup("throttled STS", WEB | {"AWS_ROLE_ARN": f"{ARN}busy"}, "busy(jwt1)+"),
     Setup(
@@ -226,24 +181,18 @@ AWS = [
         "r(base)+",
     ),
     Setup("web identity before a profile's keys", WEB | profile(keys("p")), "pod(jwt1)+", "takes precedence"),
+    Setup("web identity before the default profile", WEB | DEFAULT, "pod(jwt1)+"),
     Setup(
         "web identity in a profile",
         profile(role("r", "web_identity_token_file = $HOME/t")) | {"~/t": "jwt2"},
         "r(jwt2)+",
     ),
     Setup("token instead of its path", WEB | {"AWS_WEB_IDENTITY_TOKEN_FILE": SECRET}, ERROR, "readable file"),
-    Setup("missing token file", WEB | {"AWS_WEB_IDENTITY_TOKEN_FILE": "$HOME/gone"}, ERROR, "/gone"),
-    Setup("stray role", {"AWS_ROLE_ARN": f"{ARN}r"}, "machine+"),
     Setup("container", CONTAINER | {"AWS_CONTAINER_AUTHORIZATION_TOKEN": "task"}, "container(task)+"),
+    Setup("line break in a container's token", POD | {"~/token": f"{SECRET}\n"}, ERROR, "line break"),
     Setup("EKS Pod Identity and proxy", POD | PROXY, "container(pod)+"),
-    Setup("SSO session", profile(SESSION) | sso_cache("s", 2100), "sso(cached)+", "SSO"),
-    Setup("SSO without a session", profile(ACCOUNT + PORTAL) | sso_cache(START, 2100), "sso(cached)+"),
+    Setup("SSO session", profile(SESSION) | sso_cache("s", 2100), "sso(cached)+", "sso_account_id"),
     Setup("SSO token refreshed", profile(SESSION) | sso_cache("s", 2020, **REFRESH), "sso(refreshed)+"),
-    Setup(
-        "SSO at a profile's endpoint",
-        NO_ENDPOINT | profile(f"endpoint_url = $URL\n{SESSION}") | sso_cache("s", 2100),
-        "sso(cached)+",
-    ),
     Setup("SSO token expired", profile(SESSION) | sso_cache("s", 2020), ERROR, "aws sso login"),
 ]
 

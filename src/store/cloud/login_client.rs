@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use object_store::ClientOptions;
 use object_store::client::{HttpClient, HttpConnector, HttpRequest};
-use serde_json::Value;
+use reqwest::StatusCode;
+use reqwest::header::{HeaderMap, HeaderName};
 
 use super::connector::Connector;
 use super::options::NO_PROXY;
@@ -37,16 +38,8 @@ impl LoginClient {
         Self::new(options, self.connector)
     }
 
-    /// A client that waits so long for a connection, and for an answer.
-    #[cfg(feature = "s3")]
-    pub(super) fn with_timeout(&self, timeout: Duration) -> Self {
-        Self::new(
-            self.options.clone().with_connect_timeout(timeout).with_read_timeout(timeout),
-            self.connector,
-        )
-    }
-
     /// Sends a request once, and returns the body of a successful response.
+    #[cfg(feature = "gcs")]
     pub(super) async fn send(
         &self,
         method: &str,
@@ -54,24 +47,29 @@ impl LoginClient {
         headers: &[(&str, &str)],
         body: Vec<u8>,
     ) -> Result<String, RequestError> {
+        let (status, _, body) = self.exchange(method, url, headers, body).await?;
+        if status.is_success() { Ok(body) } else { Err(RequestError::answered(status.as_u16(), &body)) }
+    }
+
+    /// Sends a request once, and returns the response, whatever its status is.
+    pub(super) async fn exchange(
+        &self,
+        method: &str,
+        url: &str,
+        headers: &[(&str, &str)],
+        body: Vec<u8>,
+    ) -> Result<(StatusCode, HeaderMap, String), RequestError> {
         let mut request = HttpRequest::new(body.into());
         *request.method_mut() = method.parse().map_err(RequestError::invalid)?;
         *request.uri_mut() = url.parse().map_err(RequestError::invalid)?;
         for (name, value) in headers {
-            let name: reqwest::header::HeaderName = name.parse().map_err(RequestError::invalid)?;
+            let name: HeaderName = name.parse().map_err(RequestError::invalid)?;
             request.headers_mut().append(name, value.parse().map_err(RequestError::invalid)?);
         }
         let response = self.client()?.execute(request).await.map_err(RequestError::unanswered)?;
-        let status = response.status();
-        let body = short_answer::read(response.into_body()).await.map_err(RequestError::unanswered)?;
-        let body = String::from_utf8_lossy(&body).into_owned();
-        if status.is_success() {
-            return Ok(body);
-        }
-        Err(RequestError {
-            status: Some(status.as_u16()),
-            error: LoginError::answered(status.as_u16(), &body),
-        })
+        let (head, body) = response.into_parts();
+        let body = short_answer::read(body).await.map_err(RequestError::unanswered)?;
+        Ok((head.status, head.headers, String::from_utf8_lossy(&body).into_owned()))
     }
 
     fn client(&self) -> Result<&HttpClient, RequestError> {
@@ -91,6 +89,10 @@ pub(super) struct RequestError {
 }
 
 impl RequestError {
+    pub(super) fn answered(status: u16, body: &str) -> Self {
+        Self { status: Some(status), error: LoginError::answered(status, body) }
+    }
+
     fn invalid(error: impl Error) -> Self {
         Self { status: None, error: LoginError::new(format!("its URL or token is not valid: {error}")) }
     }
@@ -142,6 +144,7 @@ pub(super) fn causes<'a>(
 }
 
 /// The text of a required member of a JSON object.
-pub(super) fn member<'a>(json: &'a Value, name: &str) -> Result<&'a str, LoginError> {
+#[cfg(feature = "gcs")]
+pub(super) fn member<'a>(json: &'a serde_json::Value, name: &str) -> Result<&'a str, LoginError> {
     json[name].as_str().ok_or_else(|| LoginError::new(format!("expected JSON with the member `{name}`")))
 }

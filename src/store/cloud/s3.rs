@@ -1,26 +1,20 @@
 //! Amazon S3 and compatible servers.
 
 pub(super) mod hosts;
-mod ignored;
-mod ini;
-mod instance;
 mod login;
-mod process;
-mod profiles;
+mod profile;
 mod revocation;
 mod sdk;
-mod source;
 
 use std::sync::Arc;
 
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key, AwsCredentialProvider};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key};
 use object_store::{Certificate, ClientConfigKey as Client, ClientOptions, StaticCredentialProvider};
 
 use self::hosts::Address;
-use self::login::{AwsLogin, credential};
-use self::profiles::{Profile, Profiles};
+use self::login::{AwsLogin, Source};
+use self::profile::Profile;
 use self::revocation::RefusalConnector;
-use self::source::Source;
 use super::Bucket;
 use super::connector::Connector;
 use super::login_client::LoginClient;
@@ -38,6 +32,15 @@ const USUAL: Usual = Usual {
               virtual_hosted_style_request, server_side_encryption, sse_kms_key_id, proxy_url",
 };
 const KEYS: [Key; 3] = [Key::AccessKeyId, Key::SecretAccessKey, Key::Token];
+/// Options of `object_store` that would have no effect. The SDK takes the settings of a container only from variables.
+const REFUSED: [Key; 6] = [
+    Key::Bucket,
+    Key::Client(Client::Timeout),
+    Key::ImdsV1Fallback,
+    Key::ContainerCredentialsRelativeUri,
+    Key::ContainerCredentialsFullUri,
+    Key::ContainerAuthorizationTokenFile,
+];
 
 /// The bucket called `name`. Options override the variables `AWS_*`, and these override the profile.
 pub(super) fn open(name: &str, options: &[(&str, &str)]) -> Result<Bucket, StoreError> {
@@ -48,7 +51,6 @@ pub(super) fn open(name: &str, options: &[(&str, &str)]) -> Result<Bucket, Store
     settings.extend(token.map(|token| (Key::Token, token)));
     let mut named = ["AWS_DEFAULT_PROFILE", "AWS_PROFILE"].into_iter().find_map(Setting::variable);
     let mut ca_bundle = None;
-    let is_fixed = |key: &Key| matches!(key, Key::Bucket | Key::Client(Client::Timeout));
     for (option, value) in options {
         let setting = Setting::option(option, value);
         match option.to_ascii_lowercase().trim_start_matches("aws_") {
@@ -56,7 +58,7 @@ pub(super) fn open(name: &str, options: &[(&str, &str)]) -> Result<Bucket, Store
             "ca_bundle" => ca_bundle = Some(setting),
             // It precedes `Endpoint`, so that the environment cannot prevail over an option.
             "endpoint" | "endpoint_url" => _ = settings.insert(Key::S3Endpoint, setting),
-            _ => _ = settings.insert(USUAL.parse(option, is_fixed)?, setting),
+            _ => _ = settings.insert(USUAL.parse(option, |key| REFUSED.contains(key))?, setting),
         }
     }
     keep_one_source(&mut settings, &KEYS);
@@ -71,16 +73,17 @@ fn connect(
     ca_bundle: Option<Setting>,
 ) -> object_store::Result<Bucket> {
     let is_anonymous = settings.get(&Key::SkipSignature).is_some_and(Setting::is_true);
-    let has_keys = !is_anonymous && Source::given_keys(settings, named.as_ref())?.is_some();
-    let files = match Profiles::read_for(named.as_ref()) {
-        Err(error) if (is_anonymous || has_keys) && named.as_ref().is_none_or(|named| !named.is_option) => {
+    // A profile in an option outranks keys in variables.
+    let is_option = named.as_ref().is_some_and(|named| named.is_option);
+    let counts = |found: &&Setting| !is_anonymous && (found.is_option || !is_option);
+    let keys = login::keys(|name| settings.get(&name.parse::<Key>().ok()?).filter(counts).cloned())?;
+    let profile = match Profile::read(named.as_ref()) {
+        Err(error) if (is_anonymous || keys.is_some()) && !is_option => {
             tracing::warn!("no AWS profile is used: {error}");
-            Profiles::default()
+            Profile::default()
         }
-        files => files?,
+        profile => profile?,
     };
-    let profile = Profile::selected(&files, named.as_ref());
-    ignored::warn_of_all(profile);
     let region = settings.remove(&Key::Region).or_else(|| settings.remove(&Key::DefaultRegion));
     if let Some(region) = region.or_else(|| profile.get("region")) {
         region.word()?;
@@ -91,7 +94,7 @@ fn connect(
         .or(settings.remove(&Key::Endpoint))
         .or_else(|| profile.endpoint("s3"));
     if let (Some(used), Some(own)) = (&endpoint, profile.get("endpoint_url"))
-        && named.as_ref().is_some_and(|named| named.is_option)
+        && is_option
         && used.origin.starts_with("AWS_")
         && used.value != own.value
     {
@@ -116,40 +119,28 @@ fn connect(
         None => endpoint.is_none() && hosts::is_directory_bucket(name),
     };
     builder = match endpoint {
-        Some(endpoint) => at_endpoint(builder, endpoint, settings, profile),
+        // It prevails over the settings for FIPS and IPv6.
+        Some(endpoint) if endpoint.starts_with("http://") => {
+            builder.with_endpoint(endpoint).with_allow_http(true)
+        }
+        Some(endpoint) => builder.with_endpoint(endpoint),
         None if is_express => {
-            hosts::warn_of_variants(profile, "S3 Express");
+            hosts::warn_of_variants(&profile);
             builder.with_s3_express(true)
         }
-        None => at_amazon(builder, name, settings, profile)?,
+        None => at_amazon(builder, name, settings, &profile)?,
     };
     let (mut source, mut renewing) = (ANONYMOUS.to_owned(), None);
-    if !is_anonymous {
-        let chosen = Source::choose(settings, profile, named.as_ref())?;
-        let origin = chosen.origin();
-        source = origin.to_string();
-        if let Some(named) = &named
-            && !has_keys
-            && Source::of_profile(settings, profile, 0)
-                .is_ok_and(|own| own.is_some_and(|own| own.origin() != origin))
-        {
-            tracing::warn!(
-                "{source} takes precedence over {}; to use the profile, pass the option profile",
-                named.origin
-            );
-        }
-        let provider: AwsCredentialProvider = match chosen {
-            Source::Keys { keys, .. } if has_keys => {
-                Arc::new(StaticCredentialProvider::new(credential(&keys)?))
-            }
-            _ => {
-                let (settings, client) = (settings.clone(), LoginClient::new(options, connector));
-                let metadata = client.for_metadata();
-                let login = AwsLogin { settings, named, origin, files, client, metadata };
-                renewing.insert(Renewing::new(login, &source)).clone()
-            }
-        };
-        builder = builder.with_credentials(provider);
+    if let Some((keys, origin)) = keys {
+        source = origin;
+        builder = builder.with_credentials(Arc::new(StaticCredentialProvider::new(keys)));
+    } else if !is_anonymous {
+        let chosen = Source::choose(settings, &profile, named.as_ref())?;
+        source = chosen.to_string();
+        let (settings, client) = (settings.clone(), LoginClient::new(options, connector));
+        let metadata = client.for_metadata();
+        let login = AwsLogin { source: chosen, settings, named, profile, client, metadata };
+        builder = builder.with_credentials(renewing.insert(Renewing::new(login, &source)).clone());
     }
     let connector = RefusalConnector { inner: connector, login: renewing };
     let client = super::region::build(builder.with_bucket_name(name).with_retry(once()), connector)?;
@@ -158,29 +149,12 @@ fn connect(
     Ok(Bucket::new(name, endpoint, &own_address, client, pages, source))
 }
 
-/// Sends the requests to a custom endpoint. As in boto3, it prevails over the settings for FIPS and IPv6.
-fn at_endpoint(
-    builder: AmazonS3Builder,
-    endpoint: &str,
-    settings: &Settings<Key>,
-    profile: Profile,
-) -> AmazonS3Builder {
-    if let Some(style) = profile.get("s3.addressing_style").filter(|style| style.value == "virtual")
-        && !settings.contains_key(&Key::VirtualHostedStyleRequest)
-    {
-        let advice = "add the bucket to the endpoint, and pass the option virtual_hosted_style_request=true";
-        ignored::warn(&style, advice);
-    }
-    let builder = builder.with_endpoint(endpoint);
-    if endpoint.starts_with("http://") { builder.with_allow_http(true) } else { builder }
-}
-
 /// Sends the requests to Amazon's host for the bucket.
 fn at_amazon(
     builder: AmazonS3Builder,
     bucket: &str,
     settings: &Settings<Key>,
-    profile: Profile,
+    profile: &Profile,
 ) -> Result<AmazonS3Builder, LoginError> {
     let Address { endpoint, is_virtual } = Address::of(bucket, settings, profile)?;
     tracing::debug!("the endpoint of s3://{bucket} is {endpoint}");

@@ -5,7 +5,7 @@ use futures::TryStreamExt;
 use object_store::client::{HttpError, HttpErrorKind, HttpResponseBody};
 
 /// The most bytes of such an answer.
-pub(super) const SHORT_ANSWER_BYTES: usize = 1 << 20;
+const SHORT_ANSWER_BYTES: usize = 1 << 20;
 
 #[derive(Debug, thiserror::Error)]
 #[error("the answer has more than {} MiB; check that the endpoint is the right one", SHORT_ANSWER_BYTES >> 20)]

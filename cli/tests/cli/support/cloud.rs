@@ -88,6 +88,9 @@ fn serve(mut connection: &TcpStream, state: &Mutex<State>) -> Option<()> {
     let is_create = header("if-none-match").or(header("x-goog-if-generation-match")).is_some();
     let (mut status, mut body) = state.lock().unwrap().answer(&request, is_create, body);
     let mut headers = HEADERS.to_owned();
+    if let Some(seconds) = header("x-aws-ec2-metadata-token-ttl-seconds") {
+        headers += &format!("\r\nx-aws-ec2-metadata-token-ttl-seconds: {seconds}");
+    }
     if status == 200 && request.contains(" /b/encoded/") && header("accept-encoding") != Some("gzip") {
         // Google would unpack the object, and send it without a length.
         return connection.write_all(format!("HTTP/1.1 200 OK\r\n{headers}\r\n\r\n").as_bytes()).ok();

@@ -1,23 +1,12 @@
-//! Chooses Amazon's host for a bucket as boto3 does: by its region, and the settings for FIPS and IPv6.
+//! Chooses Amazon's hosts for a bucket and for STS: by the region, and the settings for FIPS and IPv6.
 
+use aws_sdk_sts::config::endpoint::{DefaultResolver, Params, ResolveEndpoint};
+use futures::FutureExt;
 use object_store::aws::AmazonS3ConfigKey as Key;
 
-use super::ignored;
-use super::profiles::Profile;
+use super::profile::Profile;
 use crate::store::cloud::settings::{Setting, Settings};
 use crate::store::login::LoginError;
-
-const USUAL_DOMAIN: &str = "amazonaws.com";
-const CHINA: &str = "amazonaws.com.cn";
-/// The partitions of AWS that have their own domain, by the beginning of the names of their regions.
-const DOMAINS: [(&str, &str); 6] = [
-    ("cn-", CHINA),
-    ("eusc-", "amazonaws.eu"),
-    ("us-iso-", "c2s.ic.gov"),
-    ("us-isob-", "sc2s.sgov.gov"),
-    ("eu-isoe-", "cloud.adc-e.uk"),
-    ("us-isof-", "csp.hci.ic.gov"),
-];
 
 /// The address of a bucket in Amazon S3.
 pub(super) struct Address {
@@ -29,17 +18,17 @@ pub(super) struct Address {
 
 impl Address {
     /// The address of a general purpose bucket.
-    pub(super) fn of(bucket: &str, settings: &Settings<Key>, profile: Profile) -> Result<Self, LoginError> {
+    pub(super) fn of(bucket: &str, settings: &Settings<Key>, profile: &Profile) -> Result<Self, LoginError> {
         let region = region(settings);
         let (domain, fips, dual_stack) = (domain(region), fips(profile), dual_stack(profile));
-        if let Some(fips) = fips.as_ref().filter(|_| domain == CHINA) {
+        if let Some(fips) = fips.as_ref().filter(|_| region.starts_with("cn-")) {
             return Err(fips.error(&format!("is set, but {region} has no FIPS endpoints; unset it")));
         }
         let service = if fips.is_some() { "s3-fips" } else { "s3" };
         let network = if dual_stack.is_some() { ".dualstack" } else { "" };
         // Amazon's certificates cover no name with a further dot.
         let fits_host = bucket.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
-        let style = profile.get("s3.addressing_style").map(|style| style.value);
+        let style = profile.get_for_s3("addressing_style").map(|style| style.value);
         let is_virtual = match (settings.get(&Key::VirtualHostedStyleRequest), style.as_deref()) {
             (Some(switch), _) => switch.is_true(),
             (None, Some("path")) => false,
@@ -57,27 +46,51 @@ pub(super) fn region(settings: &Settings<Key>) -> &str {
     settings.get(&Key::Region).map_or("us-east-1", |region| &region.value)
 }
 
-/// The domain of the partition that has `region`. Each partition has its own names for buckets.
-pub(super) fn domain(region: &str) -> &'static str {
-    DOMAINS.iter().find(|(start, _)| region.starts_with(start)).map_or(USUAL_DOMAIN, |(_, domain)| *domain)
+/// The URL of STS. As for S3, a custom endpoint prevails over the settings for FIPS and IPv6.
+pub(super) fn of_sts(settings: &Settings<Key>, profile: &Profile) -> Result<String, LoginError> {
+    match settings.get(&Key::StsEndpoint).cloned().or_else(|| profile.endpoint("sts")) {
+        Some(endpoint) => Ok(endpoint.endpoint()?.to_owned()),
+        None => {
+            resolve_sts(region(settings), fips(profile).is_some(), profile.is_on("use_dualstack_endpoint"))
+                .ok_or_else(|| {
+                    LoginError::new(
+                        "the region has no such endpoint of STS; check the settings for FIPS and dual-stack",
+                    )
+                })
+        }
+    }
+}
+
+fn resolve_sts(region: &str, uses_fips: bool, uses_dual_stack: bool) -> Option<String> {
+    let wanted =
+        Params::builder().region(region).use_fips(uses_fips).use_dual_stack(uses_dual_stack).build().ok()?;
+    let endpoint =
+        ResolveEndpoint::resolve_endpoint(&DefaultResolver::new(), &wanted).now_or_never()?.ok()?;
+    Some(endpoint.url().to_owned())
+}
+
+/// The domain of the partition that has `region`, which S3 shares with STS. Each partition has its own names for buckets.
+pub(super) fn domain(region: &str) -> String {
+    let url = resolve_sts(region, false, false).unwrap_or_default();
+    url.strip_prefix(&format!("https://sts.{region}.")).unwrap_or("amazonaws.com").to_owned()
 }
 
 /// The setting that asks for FIPS endpoints.
-pub(super) fn fips(profile: Profile) -> Option<Setting> {
+fn fips(profile: &Profile) -> Option<Setting> {
     profile.get_or_variable("use_fips_endpoint").filter(Setting::is_true)
 }
 
 /// The setting that asks for an endpoint of S3 with IPv6. As in boto3, either of the two turns it on.
-fn dual_stack(profile: Profile) -> Option<Setting> {
+fn dual_stack(profile: &Profile) -> Option<Setting> {
     let settings =
-        [profile.get("s3.use_dualstack_endpoint"), profile.get_or_variable("use_dualstack_endpoint")];
+        [profile.get_for_s3("use_dualstack_endpoint"), profile.get_or_variable("use_dualstack_endpoint")];
     settings.into_iter().flatten().find(Setting::is_true)
 }
 
-/// Warns of the settings for FIPS and IPv6, because `service` always uses its plain host.
-pub(super) fn warn_of_variants(profile: Profile, service: &str) {
+/// Warns of the settings for FIPS and IPv6, because S3 Express always uses its plain host.
+pub(super) fn warn_of_variants(profile: &Profile) {
     for setting in [fips(profile), dual_stack(profile)].into_iter().flatten() {
-        ignored::warn(&setting, &format!("{service} is reached at its usual host"));
+        tracing::warn!("{} is ignored: S3 Express is reached at its usual host", setting.origin);
     }
 }
 

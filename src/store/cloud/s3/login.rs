@@ -1,41 +1,102 @@
-//! Gets AWS credentials from their [`Source`].
+//! Chooses the source of AWS credentials, and asks Amazon's SDK for them.
+//!
+//! The source is chosen once, when the store is opened. A chain of the SDK would choose at each renewal, so a file that is emptied
+//! for a moment would lead to the role of the machine. Its default chain also prefers a default profile to the role of a pod.
 
-use std::time::{Duration, SystemTime};
+use std::fmt;
+use std::time::Duration;
 
 use async_trait::async_trait;
-use aws_config::provider_config::ProviderConfig;
-use aws_config::retry::RetryConfig;
-use aws_config::{BehaviorVersion, Region};
 use aws_credential_types::Credentials;
-use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider};
-use futures::future::BoxFuture;
 use object_store::aws::{AmazonS3ConfigKey as Key, AwsCredential};
 
-use super::hosts;
-use super::instance::MetadataService;
-use super::process::{self, expiration};
-use super::profiles::{Profile, Profiles};
-use super::sdk::{check_sso_variables, http_client, login_error};
-use super::source::{Origin, Source};
-use crate::advice::command_line::quoted;
+use super::profile::Profile;
+use super::sdk::Sdk;
 use crate::store::Failure;
-use crate::store::cloud::login_client::{LoginClient, member};
+use crate::store::cloud::login_client::LoginClient;
 use crate::store::cloud::renewing::{Lifetime, Login, RELOAD_FILE};
 use crate::store::cloud::settings::{Setting, Settings};
+use crate::store::failure::how_to_log_in;
 use crate::store::login::LoginError;
 
 /// How often a `credential_process` is run again if it states no expiry.
 const RELOAD_PROCESS: Duration = Duration::from_secs(900);
 
+/// The settings with which a profile states its credentials. The first one that it has decides.
+const OF_PROFILE: [&str; 8] = [
+    "role_arn",
+    "sso_account_id",
+    "sso_role_name",
+    "aws_access_key_id",
+    "aws_secret_access_key",
+    "login_session",
+    "credential_process",
+    "credential_source",
+];
+
+/// Where credentials come from, unless options or variables have keys. Each source has the setting that states it.
+pub(super) enum Source {
+    WebIdentity(Setting),
+    Profile(Setting),
+    Container(Setting),
+    Instance,
+}
+
+impl Source {
+    /// `named` is the option or variable that selects `profile`.
+    pub(super) fn choose(
+        settings: &Settings<Key>,
+        profile: &Profile,
+        named: Option<&Setting>,
+    ) -> Result<Self, LoginError> {
+        let assumes_role =
+            profile.get("role_arn").is_some() && profile.get("web_identity_token_file").is_none();
+        if let Some(token_file) = settings.get(&Key::WebIdentityTokenFile)
+            && (token_file.is_option || !assumes_role && named.is_none_or(|named| !named.is_option))
+        {
+            if let Some(named) = named.filter(|_| source_in(profile).is_some()) {
+                let (first, second) = (&token_file.origin, &named.origin);
+                tracing::warn!(
+                    "{first} takes precedence over {second}; to use the profile, pass the option profile"
+                );
+            }
+            return Ok(Self::WebIdentity(token_file.clone()));
+        }
+        let container = settings.get(&Key::ContainerCredentialsRelativeUri);
+        match (source_in(profile), named, container.or(settings.get(&Key::ContainerCredentialsFullUri))) {
+            (Some(setting), ..) => Ok(Self::Profile(setting)),
+            (None, Some(named), _) => Err(profile.error(
+                named,
+                "has no credentials; add them, or set its credential_source to Ec2InstanceMetadata or EcsContainer",
+            )),
+            (None, None, url) => Ok(url.cloned().map_or(Self::Instance, Self::Container)),
+        }
+    }
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::WebIdentity(token_file) => write!(out, "a web identity ({})", token_file.origin),
+            Self::Profile(setting) => out.write_str(&setting.origin),
+            Self::Container(url) => write!(out, "the role of the container ({})", url.origin),
+            Self::Instance => out.write_str("the role of the EC2 instance (instance metadata)"),
+        }
+    }
+}
+
+fn source_in(profile: &Profile) -> Option<Setting> {
+    OF_PROFILE.iter().find_map(|key| profile.get(key))
+}
+
 /// The login of one store.
 pub(super) struct AwsLogin {
+    pub(super) source: Source,
     pub(super) settings: Settings<Key>,
     /// The option or variable that selects a profile.
     pub(super) named: Option<Setting>,
-    /// The source that was chosen when the store was opened.
-    pub(super) origin: Origin,
-    /// The files at that time.
-    pub(super) files: Profiles,
+    /// The profile as it was when the store was opened.
+    pub(super) profile: Profile,
     pub(super) client: LoginClient,
     pub(super) metadata: LoginClient,
 }
@@ -45,119 +106,73 @@ impl Login for AwsLogin {
     type Credential = AwsCredential;
 
     async fn log_in(&self) -> Result<(AwsCredential, Lifetime), LoginError> {
-        let files = Profiles::read_for(self.named.as_ref());
-        let choose = |files| {
-            Source::choose(&self.settings, Profile::selected(files, self.named.as_ref()), self.named.as_ref())
-        };
-        // Rotated keys are picked up, but a file that appears or is half written must not lead to another source.
-        let current = files.as_ref().ok().and_then(|files| choose(files).ok());
-        let source = match current.filter(|source| source.origin() == self.origin) {
-            Some(source) => source,
-            None => match choose(&self.files)? {
-                Source::Keys { .. } => {
-                    return Err(LoginError::transient(
-                        "its keys are missing; restore them, or restart".to_owned(),
+        let sdk = Sdk::new(self);
+        let issued = match &self.source {
+            Source::WebIdentity(token_file) => sdk.of_web_identity(token_file).await?,
+            Source::Profile(first) => {
+                // Rotated keys are picked up, but a file that is half written must not lead to another source.
+                let is_same = |now: &Profile| source_in(now).is_some_and(|now| now.origin == first.origin);
+                let current = Profile::read(self.named.as_ref()).ok().filter(is_same);
+                if first.origin.starts_with("aws_") {
+                    let found = current.map(|profile| keys(|key| profile.get(key))).transpose()?.flatten();
+                    let missing =
+                        || LoginError::transient("its keys are missing; restore them, or restart".to_owned());
+                    return Ok((
+                        found.ok_or_else(missing)?.0,
+                        Lifetime::Unknown { reload_after: RELOAD_FILE },
                     ));
                 }
-                first => first,
+                sdk.of_profile(current.as_ref().unwrap_or(&self.profile)).await?
+            }
+            Source::Container(_) => sdk.of_container().await?,
+            Source::Instance => match Setting::variable("AWS_EC2_METADATA_DISABLED").filter(Setting::is_true)
+            {
+                Some(switch) => {
+                    return Err(LoginError {
+                        failure: Failure::Refused(how_to_log_in("S3")),
+                        ..switch.error("is set")
+                    });
+                }
+                None => sdk.of_instance().await?,
             },
         };
-        let reload_after = if matches!(source, Source::Keys { .. }) { RELOAD_FILE } else { RELOAD_PROCESS };
-        let keys = self.fetch(source).await?;
-        let lifetime = keys.expiry().map_or(Lifetime::Unknown { reload_after }, Lifetime::Until);
-        Ok((credential(&keys)?, lifetime))
+        let lifetime =
+            issued.expiry().map_or(Lifetime::Unknown { reload_after: RELOAD_PROCESS }, Lifetime::Until);
+        Ok((credential(&issued)?, lifetime))
     }
 }
 
-impl AwsLogin {
-    fn profile(&self) -> Profile<'_> {
-        Profile::selected(&self.files, self.named.as_ref())
-    }
-
-    fn fetch(&self, source: Source) -> BoxFuture<'_, Result<Credentials, LoginError>> {
-        Box::pin(async move {
-            match source {
-                Source::Keys { keys, .. } => Ok(keys),
-                Source::WebIdentity { role, token_file } => {
-                    let request = self
-                        .sts(None)?
-                        .assume_role_with_web_identity()
-                        .web_identity_token(token_file.read()?);
-                    let request = request.role_arn(role.arn.value).role_session_name(role.session_name);
-                    of_sts(
-                        Box::pin(request.set_duration_seconds(role.seconds).send())
-                            .await
-                            .map_err(login_error)?
-                            .credentials,
-                    )
-                }
-                Source::AssumedRole { role, source } => {
-                    let keys = self.fetch(*source).await?;
-                    let request = self.sts(Some(keys))?.assume_role().set_external_id(role.external_id);
-                    let request = request.role_arn(role.arn.value).role_session_name(role.session_name);
-                    of_sts(
-                        Box::pin(request.set_duration_seconds(role.seconds).send())
-                            .await
-                            .map_err(login_error)?
-                            .credentials,
-                    )
-                }
-                Source::Sso { provider, profile } => {
-                    check_sso_variables()?;
-                    if self.profile().endpoint("sso").is_none() {
-                        hosts::warn_of_variants(self.profile(), "SSO");
-                    }
-                    let config = ProviderConfig::without_region()
-                        .with_http_client(http_client(&self.client, self.profile()));
-                    let provider =
-                        provider.configure(&config.with_retry_config(RetryConfig::disabled())).build();
-                    provider.provide_credentials().await.map_err(|error| match login_error(error) {
-                        error if error.failure == Failure::Transient => error,
-                        error => LoginError {
-                            reason: format!("{error}; run `aws sso login --profile {}`", quoted(&profile)),
-                            ..error
-                        },
-                    })
-                }
-                Source::Process(command) => process::run(&command.value).await,
-                Source::Container(url) => self.of_container(&url).await,
-                Source::Instance => {
-                    let service = MetadataService::new(&self.settings, self.profile(), &self.metadata)?;
-                    of_json(&service.credentials().await?)
-                }
-            }
-        })
-    }
-
-    fn sts(&self, keys: Option<Credentials>) -> Result<aws_sdk_sts::Client, LoginError> {
-        let endpoint =
-            self.settings.get(&Key::StsEndpoint).cloned().or_else(|| self.profile().endpoint("sts"));
-        let mut config = aws_sdk_sts::Config::builder()
-            .behavior_version(BehaviorVersion::latest())
-            .region(Region::new(hosts::region(&self.settings).to_owned()))
-            // The SDK refuses these together with an endpoint. In boto3, the endpoint prevails.
-            .use_fips(endpoint.is_none() && hosts::fips(self.profile()).is_some())
-            .use_dual_stack(endpoint.is_none() && self.profile().is_on("use_dualstack_endpoint"))
-            .retry_config(RetryConfig::disabled())
-            .stalled_stream_protection(aws_sdk_sts::config::StalledStreamProtectionConfig::disabled())
-            .http_client(http_client(&self.client, self.profile()));
-        config.set_endpoint_url(endpoint.as_ref().map(Setting::endpoint).transpose()?.map(str::to_owned));
-        config.set_credentials_provider(keys.map(SharedCredentialsProvider::new));
-        Ok(aws_sdk_sts::Client::from_conf(config.build()))
-    }
-
-    /// The SDK's provider cannot take options, and logs a token that ends in a line break.
-    async fn of_container(&self, url: &Setting) -> Result<Credentials, LoginError> {
-        let token =
-            self.settings.get(&Key::ContainerAuthorizationTokenFile).map(Setting::read).transpose()?;
-        let token = token.or_else(|| Some(Setting::variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")?.value));
-        let header = token.as_deref().map(|token| ("authorization", token));
-        of_json(&self.metadata.send("GET", url.word()?, header.as_slice(), Vec::new()).await?)
+/// The keys among the settings that `get` finds by their names in a profile, and where they come from.
+pub(super) fn keys(
+    get: impl Fn(&str) -> Option<Setting>,
+) -> Result<Option<(AwsCredential, String)>, LoginError> {
+    let token = get("aws_session_token").filter(|token| !token.value.is_empty());
+    let lacks = |found: Setting, other: &str| {
+        let other = if found.origin.starts_with("AWS_") {
+            format!("AWS_{}", other.to_uppercase())
+        } else {
+            other.to_owned()
+        };
+        Err(found.error(&format!("is set without {other}; set both in the same place, or neither")))
+    };
+    match (get("aws_access_key_id"), get("aws_secret_access_key")) {
+        (Some(id), Some(secret)) => {
+            let token = token.as_ref().map(Setting::word).transpose()?.map(str::to_owned);
+            Ok(Some((
+                AwsCredential { key_id: id.word()?.to_owned(), secret_key: secret.value, token },
+                id.origin,
+            )))
+        }
+        (Some(id), None) => lacks(id, "secret_access_key"),
+        (None, Some(secret)) => lacks(secret, "access_key_id"),
+        (None, None) => {
+            token.filter(|token| token.is_option).map_or(Ok(None), |token| lacks(token, "access_key_id"))
+        }
     }
 }
 
 /// Converts keys for `object_store`.
-pub(super) fn credential(keys: &Credentials) -> Result<AwsCredential, LoginError> {
+fn credential(keys: &Credentials) -> Result<AwsCredential, LoginError> {
     let word = |name, value| Setting::new(name, value).word().map(str::to_owned);
     let token = keys.session_token().filter(|token| !token.is_empty());
     Ok(AwsCredential {
@@ -165,20 +180,4 @@ pub(super) fn credential(keys: &Credentials) -> Result<AwsCredential, LoginError
         secret_key: keys.secret_access_key().to_owned(),
         token: token.map(|token| word("the session token", token)).transpose()?,
     })
-}
-
-fn of_sts(keys: Option<aws_sdk_sts::types::Credentials>) -> Result<Credentials, LoginError> {
-    let keys = keys
-        .ok_or_else(|| LoginError::new("the answer of STS has no credentials; check AWS_ENDPOINT_URL_STS"))?;
-    let expiry = SystemTime::try_from(keys.expiration).ok();
-    Ok(Credentials::new(keys.access_key_id, keys.secret_access_key, Some(keys.session_token), expiry, "STS"))
-}
-
-fn of_json(body: &str) -> Result<Credentials, LoginError> {
-    let json = serde_json::from_str(body).unwrap_or_default();
-    // Metadata services sometimes send an incomplete answer with the status 200.
-    let get = |name| member(&json, name).map_err(|error| LoginError::transient(error.reason));
-    let (id, secret, token) = (get("AccessKeyId")?, get("SecretAccessKey")?, get("Token").ok());
-    let expiry = expiration(get("Expiration")?)?;
-    Ok(Credentials::new(id, secret, token.map(str::to_owned), Some(expiry), "metadata"))
 }
