@@ -21,13 +21,15 @@ impl Answer {
     /// Keeps only the code and the message of `body`.
     pub(super) fn new(status: u16, body: &str) -> Self {
         // JSON is how servers refuse credentials that are exchanged for a token.
-        let code = element(body, "Code").or_else(|| member(body, "error"));
+        let json = serde_json::Deserializer::from_str(body).into_iter::<serde_json::Value>().flatten().next();
+        let member = |pointer| Some(json.as_ref()?.pointer(pointer)?.as_str()?.to_owned());
+        let code = element(body, "Code").or_else(|| member("/error"));
         // Azure tells only here that a token has expired. Its other details quote signatures.
         let message = element(body, "AuthenticationErrorDetail")
             .filter(|detail| detail.to_lowercase().contains("expir"))
             .or_else(|| element(body, "Message"))
             .or_else(|| {
-                ["error_description", "message", "Message"].iter().find_map(|name| member(body, name))
+                ["/error_description", "/error/message", "/message", "/Message"].into_iter().find_map(member)
             })
             .or_else(|| plain_text(body));
         Self { status, code, message }
@@ -129,12 +131,6 @@ fn plain_text(body: &str) -> Option<String> {
     body.starts_with(char::is_alphanumeric).then(|| start.collect())
 }
 
-/// The text of the first JSON member called `name`.
-fn member(text: &str, name: &str) -> Option<String> {
-    let rest = after(text, &format!("\"{name}\""))?.trim_start().strip_prefix(':')?.trim_start();
-    Some(rest.strip_prefix('"')?.split_once('"')?.0.to_owned())
-}
-
 /// The cause of a failed request in one line: the answer of the server, or else the innermost error.
 ///
 /// It has no source, because the errors below it repeat each other and contain XML. `Debug` prints them.
@@ -224,6 +220,7 @@ mod tests {
                 "{\"error\": \"invalid_client\", \"error_description\":\"AADSTS7000215: Invalid client secret\"}",
                 "401 invalid_client: AADSTS7000215: Invalid client secret",
             ),
+            ("400 Bad Request", r#"{"message": "no \"sub\" in a\/b"}"#, r#"400: no "sub" in a/b"#),
             ("403 Forbidden", "blocked by rule 7: /b/d?sig=secret", "403: blocked by rule 7: /b/d"),
             (
                 "403 Forbidden",
