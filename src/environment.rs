@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use futures::future::BoxFuture;
 
-pub use backoff::Backoff;
+pub use backoff::{Backoff, backoff};
 
 /// The clock and the source of random numbers of a producer or consumer.
 #[derive(Clone)]
@@ -202,14 +202,11 @@ mod tests {
     }
 
     #[test]
-    fn pauses_double_up_to_the_longest_and_begin_again_after_a_reset() {
-        let mut backoff = Backoff::new(Duration::from_millis(20), Duration::from_millis(250));
-        assert_eq!([(); 6].map(|()| backoff.next_pause().as_millis()), [20, 40, 80, 160, 250, 250]);
-        assert_eq!(backoff.failures(), 6);
-        backoff.reset();
-        assert_eq!(backoff.next_pause().as_millis(), 20);
-        assert_eq!([0, 2, u32::MAX].map(|failures| backoff.pause_after(failures).as_millis()), [0, 40, 250]);
-        assert_eq!(Backoff::new(Duration::MAX, Duration::MAX).pause_after(9), Duration::MAX);
+    fn pauses_double_up_to_the_longest_and_never_end() {
+        let pauses = || backoff(Duration::from_secs(2), Duration::from_secs(25)).map(|pause| pause.as_secs());
+        assert_eq!(pauses().take(6).collect::<Vec<_>>(), [2, 4, 8, 16, 25, 25]);
+        assert_eq!(pauses().nth(1000), Some(25));
+        assert_eq!(backoff(Duration::MAX, Duration::MAX).nth(9), Some(Duration::MAX));
     }
 
     #[test]

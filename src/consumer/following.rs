@@ -22,28 +22,28 @@ impl Shared {
         &self,
         first: Option<BoxFuture<'static, bool>>,
         watcher: &mut dyn AnnouncementWatcher,
-        retry: Backoff,
+        pauses: fn() -> Backoff,
     ) {
         let mut is_refreshed = match first {
             Some(first) => first.await,
             None => false,
         };
-        let (mut after_failure, mut after_panic, mut repair_at) = (retry, retry, Duration::ZERO);
+        let (mut after_failure, mut after_panic, mut repair_at) = (pauses(), pauses(), Duration::ZERO);
         loop {
             if is_refreshed {
-                after_failure.reset();
+                after_failure = pauses();
             }
-            let pause = (!is_refreshed).then(|| after_failure.next_pause());
+            let pause = if is_refreshed { None } else { after_failure.next() };
             let prompted = tasks::catch("watcher", self.prompt(watcher, pause, &mut repair_at)).await;
             let announcement = match prompted {
                 Ok(announcement) => {
-                    after_panic.reset();
+                    after_panic = pauses();
                     announcement
                 }
                 Err(panic) => {
                     self.tell_failed(panic);
                     // The watcher may panic again at once, so the next refresh does not wait for it.
-                    self.sleep(after_panic.next_pause()).await;
+                    self.sleep(after_panic.next().unwrap_or_default()).await;
                     None
                 }
             };

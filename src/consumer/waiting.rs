@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::source_position::SourcePosition;
 use super::{Consumer, ConsumerError, HoldReason};
 use crate::consumer::internals::ConsumerInternals;
-use crate::environment::Backoff;
+use crate::environment::backoff;
 use crate::error::{Error, ErrorKind, Result};
 use crate::state::State;
 
@@ -31,7 +31,7 @@ impl Consumer {
     /// `Conflict` at once if a pin, a held-back version, or a rollout that is halted or taken back keeps the consumer at a state that is not wanted. A
     /// running rollout is waited for.
     pub async fn wait_until(&self, mut is_wanted: impl FnMut(&State) -> bool) -> Result<Arc<State>> {
-        let (clock, mut backoff) = (&self.shared.environment.clock, Backoff::new(FIRST_PAUSE, LONGEST_PAUSE));
+        let (clock, mut pauses) = (&self.shared.environment.clock, backoff(FIRST_PAUSE, LONGEST_PAUSE));
         let (began, _unpaced) = (clock.monotonic(), Arc::clone(&self.shared.waiters));
         if self.hold().is_some_and(|hold| hold.reason != HoldReason::RollingOut) && !is_wanted(&self.read()) {
             // The hold may have ended since the last poll.
@@ -49,7 +49,7 @@ impl Consumer {
             let pause = match self.shared.is_local {
                 true => (clock.monotonic().saturating_sub(began) / LOCAL_PAUSES_PER_WAIT)
                     .clamp(SHORTEST_LOCAL_PAUSE, LONGEST_PAUSE),
-                false => backoff.next_pause(),
+                false => pauses.next().unwrap_or(LONGEST_PAUSE),
             };
             // Each refresh wakes all waiters, so their number does not multiply the requests.
             tokio::select! {

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use crate::environment::{Backoff, Environment};
+use crate::environment::{Backoff, Environment, backoff};
 
 /// The pause after a blob was damaged for the first time. Each further time doubles it.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
@@ -19,10 +19,9 @@ pub(super) struct RefusedBlobs {
     blobs: Mutex<HashMap<String, Refusal>>,
 }
 
-#[derive(Clone, Copy)]
 struct Refusal {
     until: Duration,
-    backoff: Backoff,
+    pauses: Backoff,
 }
 
 impl RefusedBlobs {
@@ -34,13 +33,14 @@ impl RefusedBlobs {
     pub(super) fn add(&self, name: &str) {
         let now = self.environment.clock.monotonic();
         let mut blobs = self.blobs.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut backoff =
-            blobs.get(name).map_or(Backoff::new(FIRST_PAUSE, LONGEST_PAUSE), |refusal| refusal.backoff);
-        if blobs.len() >= REMEMBERED && !blobs.contains_key(name) {
+        let mut pauses =
+            blobs.remove(name).map_or_else(|| backoff(FIRST_PAUSE, LONGEST_PAUSE), |old| old.pauses);
+        if blobs.len() >= REMEMBERED {
             let first = blobs.iter().min_by_key(|(_, refusal)| refusal.until).map(|(name, _)| name.clone());
             first.map(|name| blobs.remove(&name));
         }
-        blobs.insert(name.to_owned(), Refusal { until: now + backoff.next_pause(), backoff });
+        blobs
+            .insert(name.to_owned(), Refusal { until: now + pauses.next().unwrap_or(LONGEST_PAUSE), pauses });
     }
 
     /// Whether the pause of a blob has not ended yet.

@@ -32,7 +32,7 @@ pub use {
 };
 
 use crate::announce::{self, AnnouncementWatcher, Bus, PollOptions};
-use crate::environment::Backoff;
+use crate::environment::{Backoff, backoff};
 use crate::error::{ErrorKind, Result};
 use crate::identifiers::{ContentHash, Sequence};
 use crate::keys::Keys;
@@ -77,7 +77,7 @@ pub struct Mirror {
     reports: ReportSweeper,
     /// When the retention policy is copied next, on the monotonic clock.
     policy_due_at: Duration,
-    backoff: Backoff,
+    pauses: Backoff,
     /// The time to wait after a failure.
     pause: Option<Duration>,
 }
@@ -141,7 +141,7 @@ impl Mirror {
             completed: None,
             reports: ReportSweeper::default(),
             policy_due_at: Duration::ZERO,
-            backoff: Backoff::new(Duration::from_secs(1), AFTER_DAMAGE),
+            pauses: backoff(Duration::from_secs(1), AFTER_DAMAGE),
             pause: None,
             to,
         })
@@ -195,11 +195,11 @@ impl Mirror {
             let result: Result<MirrorReport> = result.and_then(|report| report.ok_or_else(contention));
             self.pause = result.as_ref().err().map(|error| {
                 let longest = if error.kind() == ErrorKind::Corrupt { AFTER_DAMAGE } else { CONFIRMATION };
-                self.backoff.next_pause().min(longest)
+                self.pauses.next().unwrap_or(longest).min(longest)
             });
             if let Ok(report) = &result {
                 self.accepts_replaced = false;
-                self.backoff.reset();
+                self.pauses = backoff(Duration::from_secs(1), AFTER_DAMAGE);
                 if copies_policy {
                     self.policy_due_at = self.from.environment().clock.monotonic() + POLICY_INTERVAL;
                 }

@@ -14,7 +14,7 @@ use super::newest::{self, Newest};
 use super::recheck::{Allowance, Rechecked};
 use super::tracker::CycleTracker;
 use crate::announce::{AnnouncementWatcher, HintWriter, PollOptions, StoreWatcher};
-use crate::environment::{Backoff, Environment};
+use crate::environment::{Backoff, Environment, backoff};
 use crate::error::{Classify, Error, ErrorKind, Result};
 use crate::identifiers::Version;
 use crate::loader::{COMPACTION_RETRY, DueTables, Loaded, Purger, VersionLoader};
@@ -105,11 +105,11 @@ impl Standby {
                     never = follow(loader, loaded, purger, settings.break_if_unreadable, listener.as_deref()) => match never {},
                 }
             };
-            let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
+            let mut pauses = backoff(FIRST_RETRY, LONGEST_RETRY);
             let restored = loop {
                 match self.restore(&ownership).await {
                     Err(error) if error.kind() == ErrorKind::Unavailable => {
-                        pause(&mut backoff, self.log.dataset().environment(), &error).await;
+                        pause(&mut pauses, self.log.dataset().environment(), &error).await;
                     }
                     restored => break restored,
                 }
@@ -220,14 +220,14 @@ async fn claim_in_turn(
     gives_up: fn(&LogError) -> bool,
     mut untold: Option<&dyn StandbyListener>,
 ) -> Result<Ownership, LogError> {
-    let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
+    let mut pauses = backoff(FIRST_RETRY, LONGEST_RETRY);
     loop {
         // Without time to wait, the claim tells of an owner at once.
         match log.claim(TakeoverPolicy::Wait(untold.map(|_| Duration::ZERO)), writers).await {
             Err(LogError::Live { .. }) => untold.take().into_iter().for_each(StandbyListener::waits),
-            Err(LogError::Overtaken { .. }) => backoff.reset(),
+            Err(LogError::Overtaken { .. }) => pauses = backoff(FIRST_RETRY, LONGEST_RETRY),
             Err(error) if error.kind() == ErrorKind::Unavailable && !gives_up(&error) => {
-                pause(&mut backoff, log.dataset().environment(), &error).await;
+                pause(&mut pauses, log.dataset().environment(), &error).await;
             }
             claimed => return claimed,
         }
@@ -235,9 +235,9 @@ async fn claim_in_turn(
 }
 
 /// Waits after the store did not answer.
-async fn pause(backoff: &mut Backoff, environment: &Environment, error: &impl std::fmt::Display) {
+async fn pause(pauses: &mut Backoff, environment: &Environment, error: &impl std::fmt::Display) {
     tracing::warn!(%error, "standing by: the store does not answer");
-    environment.clock.sleep(environment.jitter(backoff.next_pause())).await;
+    environment.clock.sleep(environment.jitter(pauses.next().unwrap_or_default())).await;
 }
 
 /// Keeps the newest version in `loaded`, and compacts it. Errors end nothing, because the claim restores the version anyway.
@@ -252,7 +252,7 @@ async fn follow(
     let mut watcher = StoreWatcher::new(loader.dataset().clone(), PollOptions::default());
     let mut compact_at = Duration::ZERO;
     let environment = loader.dataset().environment();
-    let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_LOAD_RETRY);
+    let mut pauses = backoff(FIRST_RETRY, LONGEST_LOAD_RETRY);
     loop {
         let failure = load_newest(loader, &mut tail, loaded).await.err();
         if let Some(error) = &failure {
@@ -274,10 +274,10 @@ async fn follow(
             tokio::select! {
                 biased;
                 _ = watcher.next() => {}
-                () = environment.clock.sleep(environment.jitter(backoff.next_pause())) => {}
+                () = environment.clock.sleep(environment.jitter(pauses.next().unwrap_or_default())) => {}
             }
         } else {
-            backoff.reset();
+            pauses = backoff(FIRST_RETRY, LONGEST_LOAD_RETRY);
             watcher.next().await;
         }
     }

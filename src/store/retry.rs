@@ -1,15 +1,15 @@
 //! Retries of failed requests, with growing, jittered delays.
 
-use std::iter::repeat_with;
 use std::sync::Arc;
 use std::time::Duration;
 
+use backon::{BackoffBuilder, ExponentialBuilder};
 use object_store::path::Path;
 
 use super::Dataset;
 use super::error::StoreError;
 use super::failure::Failure;
-use crate::environment::{Backoff, Environment, Random, SeededRandom};
+use crate::environment::Environment;
 use crate::store::dataset::DatasetInternals;
 use crate::store::error::NewStoreError;
 
@@ -39,13 +39,10 @@ impl RetryOptions {
     /// The delays between tries. They end when the next one would exceed [`RetryOptions::limit`], counted from the first failure.
     pub(crate) fn delays(&self, environment: &Environment) -> impl Iterator<Item = Duration> + Send + use<> {
         let (clock, limit, mut failing_since) = (Arc::clone(&environment.clock), self.limit, None);
-        let random = SeededRandom::new(environment.random.next_u64());
-        let mut backoff = Backoff::new(self.first_delay, self.longest_delay);
-        let delays = repeat_with(move || {
-            let delay = backoff.next_pause();
-            delay.saturating_add((delay / 1024).saturating_mul((random.next_u64() % 1024) as u32))
-        });
-        delays.take_while(move |delay| {
+        let delays =
+            ExponentialBuilder::new().with_min_delay(self.first_delay).with_max_delay(self.longest_delay);
+        let delays = delays.without_max_times().with_jitter().with_jitter_seed(environment.random.next_u64());
+        delays.build().take_while(move |delay| {
             let now = clock.monotonic();
             now.saturating_sub(*failing_since.get_or_insert(now)) + *delay <= limit
         })
@@ -111,6 +108,7 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
+    use crate::environment::SeededRandom;
     use crate::store::dataset::DatasetInternals;
     use crate::store::objects::DatasetObjects;
     use crate::store::{ObjectName, Store};
@@ -131,6 +129,8 @@ mod tests {
         let delays = || options.delays(&environment).take(8).map(|delay| delay.as_millis()).collect();
         let (one, other): (Vec<_>, Vec<_>) = (delays(), delays());
         assert_ne!(one, other);
+        let again = Environment { random: Arc::new(SeededRandom::new(1)), ..Environment::system() };
+        assert!(options.delays(&again).take(8).map(|delay| delay.as_millis()).eq(one.iter().copied()));
         for (delay, least) in one.iter().zip([50, 100, 200, 400, 800, 1600, 2000, 2000]) {
             assert!((least..=2 * least).contains(delay), "{one:?}");
         }

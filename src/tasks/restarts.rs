@@ -5,11 +5,14 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::environment::Backoff;
+use crate::environment::backoff;
 
-const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
+/// Long enough that a task which panics at once does not keep a core busy.
+const FIRST_PAUSE: Duration = Duration::from_millis(500);
+/// A task whose cause of panics is gone should not stay away for long.
+const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 /// This many panics in a row are a crash loop.
-const CRASH_LOOP: u32 = 5;
+const CRASH_LOOP: usize = 5;
 /// A task has recovered when it has run this long without a panic.
 const RECOVERY: Duration = Duration::from_secs(120);
 
@@ -19,7 +22,8 @@ static CRASH_LOOPS: Mutex<Vec<Weak<Restart>>> = Mutex::new(Vec::new());
 /// The restarts of one task.
 pub(super) struct Restarts {
     task: &'static str,
-    pauses: Backoff,
+    /// The panics in a row.
+    panics: usize,
     last: Option<Arc<Restart>>,
 }
 
@@ -36,17 +40,18 @@ impl Restart {
 
 impl Restarts {
     pub(super) fn new(task: &'static str) -> Self {
-        Self { task, pauses: PAUSES, last: None }
+        Self { task, panics: 0, last: None }
     }
 
     /// Counts a panic, and returns the pause before the restart.
     pub(super) fn next_pause(&mut self) -> Duration {
         if self.last.as_ref().is_some_and(|last| last.has_recovered()) {
-            self.pauses.reset();
+            self.panics = 0;
         }
-        let pause = self.pauses.next_pause();
+        let pause = backoff(FIRST_PAUSE, LONGEST_PAUSE).nth(self.panics).unwrap_or(LONGEST_PAUSE);
+        self.panics += 1;
         let restart = Arc::new(Restart { task: self.task, at: Instant::now() + pause });
-        if self.pauses.failures() >= CRASH_LOOP {
+        if self.panics >= CRASH_LOOP {
             crash_loops().push(Arc::downgrade(&restart));
         }
         self.last = Some(restart);

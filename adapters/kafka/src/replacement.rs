@@ -6,12 +6,12 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use hollowcast::environment::{Backoff, Environment};
+use hollowcast::environment::{Backoff, Environment, backoff};
 
 use crate::client::KafkaClient;
 
-/// The pause for each connection of a refused client. With its jitter, the longest lasts 10 to 15 seconds.
-const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_millis(12_500));
+/// The longest pause for each connection of a refused client. With its jitter, it lasts 10 to 15 seconds.
+const LONGEST_PAUSE: Duration = Duration::from_millis(12_500);
 /// A client that has lasted so long was not replaced in a hurry.
 const SETTLED: Duration = Duration::from_secs(30);
 /// Time between looks at whether a pause is still needed.
@@ -22,7 +22,7 @@ pub(crate) struct Replacements(Backoff);
 
 impl Replacements {
     pub(crate) fn new() -> Self {
-        Self(PAUSES)
+        Self(backoff(Duration::from_millis(500), LONGEST_PAUSE))
     }
 
     /// Returns the pause before the next client, if `client` must be replaced.
@@ -33,7 +33,7 @@ impl Replacements {
             return None;
         }
         if events.has_worked() || events.age() >= SETTLED {
-            self.0.reset();
+            *self = Self::new();
             if !is_refused {
                 return Some(Duration::ZERO);
             }
@@ -45,7 +45,7 @@ impl Replacements {
 
     /// Counts a failed client, and returns the pause for one connection.
     pub(crate) fn next_pause(&mut self) -> Duration {
-        Environment::system().jitter(self.0.next_pause())
+        Environment::system().jitter(self.0.next().unwrap_or(LONGEST_PAUSE))
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use async_nats::{Client, Event, Server, Statistics};
 use futures::FutureExt;
-use hollowcast::environment::{Backoff, Environment};
+use hollowcast::environment::{Environment, backoff};
 use tokio::sync::{broadcast, watch};
 
 use crate::NatsError;
@@ -19,7 +19,8 @@ use crate::settings::Settings;
 const PING: Duration = Duration::from_secs(5);
 
 /// The pauses between attempts to connect.
-const RETRY: Backoff = Backoff::new(Duration::from_millis(4), Duration::from_secs(2));
+const FIRST_PAUSE: Duration = Duration::from_millis(4);
+const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
 /// The number of refusals that are kept for a busy watcher.
 const REFUSALS: usize = 256;
@@ -75,8 +76,8 @@ impl Link {
             .max_reconnects(None)
             .ping_interval(PING)
             .reconnect_delay_callback(move |attempt| {
-                let failures = u32::try_from(attempt.saturating_sub(1)).unwrap_or(u32::MAX);
-                environment.jitter(RETRY.pause_after(failures))
+                let pauses = backoff(FIRST_PAUSE, LONGEST_PAUSE).take(attempt.saturating_sub(1));
+                environment.jitter(pauses.last().unwrap_or_default())
             })
             .event_callback(move |event| {
                 if let Some(link) = events.upgrade() {

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures::future::{BoxFuture, OptionFuture};
 use futures::{FutureExt, StreamExt};
 use hollowcast::announce::{Announcement, AnnouncementWatcher};
-use hollowcast::environment::{Backoff, Environment};
+use hollowcast::environment::{Environment, backoff};
 use tokio::sync::{broadcast, watch};
 use tokio::time::sleep;
 
@@ -16,7 +16,8 @@ use crate::bucket::{ANSWER, Bucket, Failure};
 use crate::link::{SUBSCRIPTION_LIMIT, State};
 
 /// The pauses between attempts to subscribe and to read the bucket.
-const RETRY: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(5));
+const FIRST_PAUSE: Duration = Duration::from_millis(100);
+const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
 /// The time by which the client may report a refusal after the answer to a later request.
 const REFUSAL_DELAY: Duration = Duration::from_millis(200);
@@ -31,7 +32,7 @@ pub(crate) struct Watcher {
     refusals: broadcast::Receiver<String>,
     /// The attempt in progress, which continues if the future of a call is dropped.
     attempt: OptionFuture<BoxFuture<'static, Attempt>>,
-    failures: u32,
+    failures: usize,
     messages: Option<Subscriber>,
     is_connected: bool,
     problem: Option<String>,
@@ -60,16 +61,16 @@ impl Watcher {
 
     fn begin_attempt(&mut self) {
         let (bucket, subject) = (self.bucket.clone(), self.subject.clone());
-        let (is_retry, subscribes) = (self.failures > 0, self.messages.is_none());
-        let pause = RETRY.pause_after(self.failures);
+        let subscribes = self.messages.is_none();
+        let pause = backoff(FIRST_PAUSE, LONGEST_PAUSE).take(self.failures).last();
         let attempt = async move {
-            if is_retry {
+            if let Some(pause) = pause {
                 sleep(Environment::system().jitter(pause)).await;
             }
             bucket.link.up().await;
             let messages = if subscribes { bucket.subscribe(subject.clone()).await } else { None };
             let last = bucket.last(&subject).await;
-            if is_retry && subscribes {
+            if pause.is_some() && subscribes {
                 sleep(REFUSAL_DELAY).await;
             }
             (messages, last)

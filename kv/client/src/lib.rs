@@ -22,9 +22,6 @@
 #![forbid(unsafe_code)]
 
 mod admin;
-// A link to the file of the library, which this crate can be built without.
-#[allow(dead_code, unreachable_pub, reason = "the library exports all of it")]
-mod backoff;
 mod channels;
 mod client;
 mod directory;
@@ -32,7 +29,7 @@ mod error;
 #[cfg(feature = "consumer")]
 mod fed;
 mod operation;
-// A link too.
+// A link to the file of the library, which this crate can be built without.
 #[allow(dead_code, unreachable_pub, reason = "the library exports all of it")]
 mod reload;
 mod routing;

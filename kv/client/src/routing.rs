@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
 
+use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use futures::FutureExt;
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
-use crate::backoff::Backoff;
 use crate::internal::{group_name, node_of};
 use crate::{Channel, Client, Error, ErrorKind, GroupId, Result, Topology};
 
@@ -65,7 +65,7 @@ pub(crate) struct Experience {
 struct Attempts<'c> {
     client: &'c Client,
     began: Instant,
-    backoff: Backoff,
+    backoff: ExponentialBackoff,
     /// The failures since the last pause, by address.
     round: BTreeMap<String, Error>,
 }
@@ -91,7 +91,11 @@ impl Client {
         let mut attempts = Attempts {
             client: self,
             began: Instant::now(),
-            backoff: Backoff::new(FIRST_PAUSE, LONGEST_PAUSE),
+            backoff: ExponentialBuilder::new()
+                .with_min_delay(FIRST_PAUSE)
+                .with_max_delay(LONGEST_PAUSE)
+                .without_max_times()
+                .build(),
             round: BTreeMap::new(),
         };
         loop {
@@ -225,7 +229,7 @@ impl Attempts<'_> {
         {
             return Err(self.give_up(group));
         }
-        tokio::time::sleep(self.backoff.next_pause()).await;
+        tokio::time::sleep(self.backoff.next().unwrap_or(LONGEST_PAUSE)).await;
         self.round.clear();
         Ok(())
     }

@@ -70,13 +70,13 @@ impl Copies {
     pub(super) fn ended(&mut self, is_published: bool) {
         self.routine_after = Instant::now() + self.every.unwrap_or_default().min(ROUTINE_RETRY);
         if is_published {
-            self.pauses.reset();
+            self.pauses = refusal::pauses();
         }
     }
 
     /// A copy has failed. Each attempt may read the whole source, so the pauses grow longer than those after other errors.
     pub(super) fn failed(&mut self) {
-        self.rests_until = Instant::now() + self.pauses.next_pause();
+        self.rests_until = Instant::now() + self.pauses.next().unwrap_or_default();
     }
 
     pub(super) async fn rested(&self) {
@@ -85,7 +85,7 @@ impl Copies {
 
     /// A copy was refused after this time. Returns when the next one may begin.
     pub(super) fn refused(&mut self, took: Duration) -> Instant {
-        let pause = self.pauses.next_pause().max(took * REST_PER_WORK).min(LONGEST_REST);
+        let pause = self.pauses.next().unwrap_or_default().max(took * REST_PER_WORK).min(LONGEST_REST);
         self.postpone_repair(Instant::now() + pause)
     }
 

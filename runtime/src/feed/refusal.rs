@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hollowcast::advice::Message;
-use hollowcast::environment::Backoff;
+use hollowcast::environment::{Backoff, backoff};
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::producer::ProducerError;
@@ -36,7 +36,7 @@ impl Refusal {
 
 /// Returns the pauses between the attempts to publish what was refused.
 pub(super) fn pauses() -> Backoff {
-    Backoff::new(FIRST_PAUSE, LONGEST_PAUSE)
+    backoff(FIRST_PAUSE, LONGEST_PAUSE)
 }
 
 /// Converts the error of a cycle. The kind `Invalid` is hidden unless content is the reason: a store that denies access has this kind, too.

@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use hollowcast::Dataset;
-use hollowcast::environment::{Backoff, Environment};
+use hollowcast::environment::{Backoff, Environment, backoff};
 use hollowcast::internal::prelude::*;
 
 /// The first pause after an error.
@@ -16,20 +16,21 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 pub struct Outage {
     activity: &'static str,
     environment: Environment,
-    backoff: Backoff,
+    /// `None` while the activity works.
+    pauses: Option<Backoff>,
 }
 
 impl Outage {
     /// Names the activity as a present participle: "publishing".
     #[must_use]
     pub fn new(activity: &'static str, dataset: &Dataset) -> Self {
-        let backoff = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
-        Self { activity, environment: dataset.environment().clone(), backoff }
+        Self { activity, environment: dataset.environment().clone(), pauses: None }
     }
 
     /// Logs an error. Returns the pause before the next attempt.
     pub fn fails(&mut self, error: &dyn Display) -> Duration {
-        let pause = self.environment.jitter(self.backoff.next_pause());
+        let pauses = self.pauses.get_or_insert_with(|| backoff(FIRST_PAUSE, LONGEST_PAUSE));
+        let pause = self.environment.jitter(pauses.next().unwrap_or(LONGEST_PAUSE));
         tracing::warn!(
             "{} fails: {error}; the next attempt follows within {:.0} s",
             self.activity,
@@ -40,9 +41,8 @@ impl Outage {
 
     /// Logs that the activity works again, if it failed before.
     pub fn ends(&mut self) {
-        if self.backoff.failures() > 0 {
+        if self.pauses.take().is_some() {
             tracing::info!("{} works again", self.activity);
         }
-        self.backoff.reset();
     }
 }

@@ -9,7 +9,7 @@ use super::start::{FIRST_RETRY, LONGEST_RETRY};
 use super::{SHORTEST_REFRESH, Wait};
 use crate::announce::AnnouncementWatcher;
 use crate::consumer::follower::Follower;
-use crate::environment::{Backoff, Environment};
+use crate::environment::{Environment, backoff};
 use crate::error::{ErrorKind, Result};
 use crate::keys::TrustError;
 use crate::log::LogError;
@@ -80,7 +80,7 @@ pub(super) async fn first_state(
     limit: FirstLimit,
     environment: &Environment,
 ) -> Result<()> {
-    let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
+    let mut pauses = backoff(FIRST_RETRY, LONGEST_RETRY);
     loop {
         let time_is_over = limit.end(environment);
         let ended = tokio::select! {
@@ -106,7 +106,8 @@ pub(super) async fn first_state(
         if !is_transient || left.is_some_and(|left| left.is_zero()) {
             return Err(error);
         }
-        let pause = environment.jitter(backoff.next_pause()).min(left.unwrap_or(Duration::MAX));
+        let pause =
+            environment.jitter(pauses.next().unwrap_or(LONGEST_RETRY)).min(left.unwrap_or(Duration::MAX));
         let announcement = tokio::select! {
             biased;
             announcement = watcher.next() => announcement,

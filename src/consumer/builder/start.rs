@@ -23,7 +23,7 @@ use crate::consumer::reaper::Reaper;
 use crate::consumer::restart::{LONGEST_RESTART, RestartLimits};
 use crate::consumer::scheduler::Scheduler;
 use crate::consumer::{Consumer, ConsumerError, Meter, RefreshListener, Shared, StateChange};
-use crate::environment::{Backoff, Environment};
+use crate::environment::{Environment, backoff};
 use crate::error::Result;
 use crate::fleet::{Membership, Reporter, Starting};
 use crate::listeners::Listeners;
@@ -179,7 +179,7 @@ impl ConsumerBuilder {
         let following = (Arc::clone(&shared), Some(first), watcher);
         let tasks = [
             tasks::spawn("follower", following, |(shared, first, watcher)| {
-                shared.follow(first.take(), &mut **watcher, Backoff::new(FIRST_RETRY, LONGEST_RETRY)).boxed()
+                shared.follow(first.take(), &mut **watcher, || backoff(FIRST_RETRY, LONGEST_RETRY)).boxed()
             }),
             tasks::spawn("scheduler", Scheduler::new(Arc::clone(&shared), purger), Scheduler::run),
             tasks::spawn("reaper", Arc::clone(&shared.reaper), |reaper| Arc::clone(reaper).run().boxed()),

@@ -141,7 +141,7 @@ impl<'f, S: ChangeSource> Session<'f, S> {
         let mut batches = self.source.follow(&committed);
         let mut pending = Batch::<S>::empty(committed.clone());
         let (mut due, mut confirmed_at) = (Instant::now(), Instant::now());
-        let (mut refusals, mut has_invalid_change) = (refusal::pauses(), false);
+        let (mut refusals, mut has_invalid_change) = (None, false);
         let mut is_preparing = false;
         self.source.acknowledge(&committed).await?;
         let occasion = loop {
@@ -152,7 +152,7 @@ impl<'f, S: ChangeSource> Session<'f, S> {
                 break occasion;
             }
             let began = Instant::now();
-            if has_writes || refusals.failures() == 0 {
+            if has_writes || refusals.is_none() {
                 match self.publish(&pending).await {
                     Ok(outcome) => {
                         if matches!(outcome, CycleOutcome::Published(_)) {
@@ -165,14 +165,16 @@ impl<'f, S: ChangeSource> Session<'f, S> {
                         self.feed.health.producer.succeeded(&outcome, self.producer.state());
                         self.feed.health.works(pending.behind);
                         outage.ends();
-                        refusals.reset();
+                        refusals = None;
                         (committed, has_invalid_change) = (pending.position, false);
                         pending = Batch::empty(committed.clone());
                     }
                     Err(error) => {
                         has_invalid_change = !self.refuse(error).await?.is_by_check;
-                        due = Instant::now() + refusals.next_pause();
-                        if refusals.failures() == 1 {
+                        let is_first = refusals.is_none();
+                        due = Instant::now()
+                            + refusals.get_or_insert_with(refusal::pauses).next().unwrap_or_default();
+                        if is_first {
                             self.copies.postpone_repair(due);
                         }
                     }
@@ -183,10 +185,10 @@ impl<'f, S: ChangeSource> Session<'f, S> {
             }
             if began.duration_since(confirmed_at) > CONFIRMATION {
                 self.confirm().await?;
-                if refusals.failures() > 0
+                if refusals.is_some()
                     && (self.producer.notices_new_pin() || self.producer.has_new_rules().await)
                 {
-                    refusals.reset();
+                    refusals = None;
                 }
                 confirmed_at = began;
             }

@@ -1,1 +1,0 @@
-../../../src/environment/backoff.rs
