@@ -1,7 +1,7 @@
 //! Converts a sheet of an Excel workbook to CSV in a temporary file, which both passes read.
 //!
 //! A workbook is a zip [`Package`] of XML parts. The [`Book`] has what its sheets share, [`Cells`] reads a sheet, and a [`Conversion`] writes it. The crate
-//! `calamine` would tell neither the format of a cell nor whether formulas were calculated, and does not bound its memory.
+//! `calamine` 0.41 tells the format of a cell, but not whether formulas were calculated, and does not bound its memory.
 
 mod area;
 mod book;
