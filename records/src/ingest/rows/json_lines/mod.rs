@@ -2,6 +2,9 @@
 //!
 //! A [`JsonParser`] converts a line to a [`Document`], a flat sequence of tokens in reused buffers. Numbers stay text until the type of their field is known,
 //! so that they keep all digits: `18446744073709551616` does not become a float, and a `Float32` is rounded only once.
+//!
+//! This parser has 14 % of the instructions of a first publish. `serde_json` keeps the digits only through `RawValue`, and the publish then needs 19 % more
+//! instructions for flat records and 51 % more for nested ones. With `jiter` 0.11, which keeps them too, it needs 8 % and 6 % more.
 
 mod document;
 mod edits;
