@@ -32,6 +32,8 @@ use capnp::struct_list;
 use capnp::traits::{FromPointerReader, IntoInternalStructReader, OwnedStruct};
 
 #[forbid(unsafe_code)]
+mod block_sums;
+#[forbid(unsafe_code)]
 mod error;
 #[forbid(unsafe_code)]
 mod mapped_file;
@@ -180,6 +182,11 @@ impl Segment {
     /// Tells whether the file was found to have lost its hash. Reads no byte of it.
     pub(crate) fn is_damaged(&self) -> bool {
         self.file().is_some_and(|file| file.is_damaged())
+    }
+
+    /// As [`MappedFile::is_part_intact`], for a slice of the section. A section on the heap is always intact.
+    pub(crate) fn is_part_intact<T>(&self, part: &[T]) -> bool {
+        part.is_empty() || self.file().is_none_or(|file| file.is_part_intact(part))
     }
 
     /// Tells whether `file` is the mapped one, and unchanged.

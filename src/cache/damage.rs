@@ -53,8 +53,8 @@ impl DueFiles {
 }
 
 impl SegmentStore {
-    /// Selects the files of `segments` that are known to be damaged, or whose last hash is about `max_age` old. Returns
-    /// `None` if there are none. This reads no file.
+    /// Selects the files of `segments` that are known to be damaged, whose block sums are newer than their last hash,
+    /// or whose last hash is about `max_age` old. Returns `None` if there are none. This reads no file.
     pub(crate) fn due_files<'s>(
         &self,
         segments: impl Iterator<Item = &'s Segment>,
@@ -68,7 +68,9 @@ impl SegmentStore {
             // Files that were opened together become due at different times, so that no caller waits for all of them.
             let max_age = max_age * (256 + u32::from(hash.0[0])) / 512;
             let name = SectionName { hash, length: segment.section_bytes().len() as u64 };
-            (file.is_damaged() || now.saturating_sub(hashed_at) >= max_age).then(|| (name, Arc::clone(file)))
+            let is_due =
+                file.is_damaged() || file.has_unproven_sums() || now.saturating_sub(hashed_at) >= max_age;
+            is_due.then(|| (name, Arc::clone(file)))
         });
         let mut files: Vec<_> = due.collect();
         // The shards of other parts, and those without records, share their sections.

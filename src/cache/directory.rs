@@ -3,6 +3,7 @@
 use std::fs::{self, File, Metadata};
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use tempfile::{NamedTempFile, PathPersistError};
@@ -48,6 +49,7 @@ struct Inner {
     mappings: Mappings,
     derived: MappedDerived,
     first_damaged_file: OnceLock<PathBuf>,
+    keeps_block_sums: AtomicBool,
 }
 
 impl StateDirectory {
@@ -112,6 +114,11 @@ impl StateDirectory {
         }
     }
 
+    /// Gives each new file its block sums at once, so that a producer never has to hash it for a small delta.
+    pub(crate) fn keep_block_sums(&self) {
+        self.0.keeps_block_sums.store(true, Ordering::Relaxed);
+    }
+
     fn new(
         path: PathBuf,
         options: StateDirectoryOptions,
@@ -135,6 +142,7 @@ impl StateDirectory {
             mappings: Mappings::default(),
             derived: MappedDerived::default(),
             first_damaged_file: OnceLock::new(),
+            keeps_block_sums: AtomicBool::new(false),
         }))
     }
 
@@ -224,6 +232,9 @@ impl StateDirectory {
         let segment = Segment::mapped(file)?;
         let name = name.unwrap_or_else(|| self.name_of(segment.section_bytes()));
         debug_assert_eq!(name, self.name_of(segment.section_bytes()), "the caller has verified the bytes");
+        if let Some(file) = segment.file().filter(|_| self.0.keeps_block_sums.load(Ordering::Relaxed)) {
+            file.keep_block_sums();
+        }
         self.note_mapped(name, &segment);
         let target = self.segment_path(name);
         if let Err(PathPersistError { path, .. }) = path.persist_noclobber(&target) {

@@ -357,6 +357,7 @@ impl ProducerBuilder {
         let options = self.state_directory.map_or_else(|| dataset.store().state_options(), Ok)?;
         let limit = dataset.store().state_sources().limit(self.state_limit)?;
         let segments = self.memory.open_with_limit(&dataset, options, limit)?;
+        segments.state_directory().inspect(|directory| directory.keep_block_sums());
         settings.blobs.digests = dataset.digests().is_some();
         if let (None, Some(directory)) = (&settings.blobs.temporary_folder, segments.state_directory()) {
             settings.blobs.temporary_folder = Some(directory.temporary_folder());

@@ -12,7 +12,7 @@ use crate::format::sections::changes::{Change, ChangeCounts, Written};
 use crate::identifiers::{Fingerprint, KeyHash};
 use crate::state::packed::PackedRow;
 use crate::state::{Position, Row, RowError, State, Table};
-use crate::wire::{StructReader, row_equals};
+use crate::wire::{StructReader, WireError, row_equals};
 
 /// The least number of partitions for one task.
 const PARTITIONS_AT_ONCE: usize = 8;
@@ -56,6 +56,7 @@ pub(super) struct OldRow {
 impl TypeChange {
     pub(super) fn between(parent: &Table, stated: StatedType) -> Result<Self, RowError> {
         let StatedType { seen, mut partitions } = stated;
+        let is_scanned = seen.is_some();
         let unseen_rows = seen.map_or(Ok(Vec::new()), |seen| unseen_rows(parent, &seen))?;
         if !unseen_rows.is_empty() {
             partitions.all.resize_with(partitioning().shards() as usize, Partition::default);
@@ -69,6 +70,11 @@ impl TypeChange {
             PartitionChange::of(number as u32, partition, &partitions.spool, unseen, parent)
         });
         let parts = parts.collect::<Result<Vec<_>, _>>()?;
+        // Also a change that seems to change nothing rests on what was read (keeps semantics 24).
+        let read: Vec<_> = parts.iter().flat_map(|part| &part.looked_up).copied().collect();
+        if !parent.are_lookups_intact(&read) || is_scanned && !parent.are_used_slots_intact() {
+            return Err(WireError::DamagedRow.into());
+        }
         Ok(Self::join(parts, partitions, parent))
     }
 
@@ -160,6 +166,8 @@ struct PartitionChange {
     old_rows: Vec<OldRow>,
     /// The positions of the records that equal those of the parent.
     unchanged: Vec<(u32, Totals)>,
+    /// The hashes of all stated and removed keys, ascending. It stays empty if the parent has no records.
+    looked_up: Vec<KeyHash>,
     lost: Fingerprint,
     collides: bool,
 }
@@ -174,7 +182,8 @@ impl PartitionChange {
         parent: &Table,
     ) -> Result<Self, RowError> {
         let written = Vec::with_capacity(partition.totals().records as usize);
-        let mut change = Self { written, old_rows: unseen, ..Self::default() };
+        let looked_up = unseen.iter().map(|old| old.hash).collect();
+        let mut change = Self { written, looked_up, old_rows: unseen, ..Self::default() };
         let mut key = Vec::new();
         for entry in partition.entries(spool) {
             change.add(number, entry, parent, &mut key)?;
@@ -185,6 +194,7 @@ impl PartitionChange {
         partition.settle();
         change.written.sort_unstable_by_key(|written| written.hash);
         change.old_rows.sort_unstable_by_key(|old| old.hash);
+        change.looked_up.sort_unstable();
         change.reuse_hashes(parent);
         let mut scratch = Vec::new();
         for old in &change.old_rows {
@@ -202,6 +212,7 @@ impl PartitionChange {
         key: &mut Vec<u8>,
     ) -> Result<(), RowError> {
         let hash = entry.hash;
+        self.looked_up.extend((!parent.is_empty()).then_some(hash));
         match entry.statement {
             Statement::Delete(key) => {
                 if let Some((position, _)) = parent.locate(hash, key) {

@@ -112,7 +112,6 @@ use crate::tasks::log_fields::with_version;
 use background_snapshot::BackgroundSnapshot;
 use builder::Settings;
 use newest::Newest;
-use recheck::{Allowance, Rechecked};
 use tracker::CycleTracker;
 
 /// Publishes versions of a dataset, which it owns until another producer claims the dataset.
@@ -132,8 +131,7 @@ pub struct Producer {
     known_pin: Option<Version>,
     background_snapshot: BackgroundSnapshot,
     purger: Box<Purger>,
-    rechecked: Rechecked,
-    allowance: Allowance,
+    has_begun_a_cycle: bool,
 }
 
 impl Producer {

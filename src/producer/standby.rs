@@ -11,7 +11,6 @@ use super::Producer;
 use super::background_snapshot::BackgroundSnapshot;
 use super::builder::Settings;
 use super::newest::{self, Newest};
-use super::recheck::{Allowance, Rechecked};
 use super::tracker::CycleTracker;
 use crate::announce::{AnnouncementWatcher, HintWriter, PollOptions, StoreWatcher};
 use crate::environment::{Backoff, Environment, backoff};
@@ -179,7 +178,6 @@ impl Standby {
             }
         };
         let clock = Arc::clone(&log.dataset().environment().clock);
-        let allowance = Allowance::beginning_at(clock.monotonic());
         Ok(Producer {
             tracker: CycleTracker::new(settings.listeners.clone(), clock),
             hints: HintWriter::start(log.dataset()),
@@ -193,8 +191,7 @@ impl Standby {
             known_pin: None,
             background_snapshot: BackgroundSnapshot::default(),
             purger,
-            rechecked: Rechecked::Nothing,
-            allowance,
+            has_begun_a_cycle: false,
         })
     }
 }

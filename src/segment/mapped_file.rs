@@ -2,6 +2,7 @@
 
 use std::fs::{File, Metadata};
 use std::io;
+use std::sync::OnceLock;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
@@ -9,6 +10,7 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use memmap2::{Advice, Mmap};
 
+use super::block_sums::BlockSums;
 use crate::identifiers::ContentHash;
 
 /// The number of mapped files in this process.
@@ -28,13 +30,28 @@ pub(crate) struct MappedFile {
     /// during a fork.
     last_hashed: ArcSwapOption<(ContentHash, Duration)>,
     is_damaged: AtomicBool,
+    /// Only a producer needs them. `None` if the file could not be read.
+    block_sums: OnceLock<Option<BlockSums>>,
+    /// Whether the sums were taken after the last hash, so that they may be those of damaged bytes.
+    has_unproven_sums: AtomicBool,
 }
 
 impl MappedFile {
     pub(super) fn new(map: Mmap, file: File) -> Self {
-        let (is_flushed, is_random, is_lent, last_hashed, is_damaged) = Default::default();
+        let (is_flushed, is_random, is_lent, last_hashed, is_damaged, block_sums, has_unproven_sums) =
+            Default::default();
         COUNT.fetch_add(1, Relaxed);
-        Self { map, file, is_flushed, is_random, is_lent, last_hashed, is_damaged }
+        Self {
+            map,
+            file,
+            is_flushed,
+            is_random,
+            is_lent,
+            last_hashed,
+            is_damaged,
+            block_sums,
+            has_unproven_sums,
+        }
     }
 
     /// Returns the number of mapped files in this process.
@@ -52,6 +69,29 @@ impl MappedFile {
 
     pub(crate) fn note_hashed(&self, hash: ContentHash, now: Duration) {
         self.last_hashed.store(Some((hash, now).into()));
+        self.has_unproven_sums.store(false, Relaxed);
+    }
+
+    /// Takes the block sums of a file that was written just now.
+    pub(crate) fn keep_block_sums(&self) {
+        self.block_sums.get_or_init(|| Some(BlockSums::of(&self.map)));
+    }
+
+    /// Tells whether the blocks around `part`, a slice of the mapping, still have their sums.
+    ///
+    /// A file that was found in the state directory gets its sums only now, because a short job reads few files. The
+    /// answer then holds only if the file passes its [next hash](MappedFile::has_unproven_sums).
+    pub(super) fn is_part_intact<T>(&self, part: &[T]) -> bool {
+        let sums = self.block_sums.get_or_init(|| {
+            self.has_unproven_sums.store(true, Relaxed);
+            self.read_once(BlockSums::of)
+        });
+        let start = part.as_ptr().addr() - self.map.as_ptr().addr();
+        sums.as_ref().is_some_and(|sums| sums.hold_for(&self.map, start..start + size_of_val(part)))
+    }
+
+    pub(crate) fn has_unproven_sums(&self) -> bool {
+        self.has_unproven_sums.load(Relaxed)
     }
 
     /// Tells whether the file was found to have lost its hash.

@@ -39,7 +39,7 @@ pub(crate) struct Shard {
     pub(crate) records: Records,
     pub(crate) keys_section: Arc<Section>,
     pub(super) keys: ShardKeys,
-    pilots: SegmentBytes,
+    pub(super) pilots: SegmentBytes,
     /// Holds only while the rows are not packed.
     pub(super) populated: Populated,
     /// The number of slots in all shards before this one.

@@ -41,6 +41,7 @@ mod partial;
 mod per_schema;
 mod plain_reads;
 mod range_sums;
+mod read_check;
 mod recheck;
 mod records;
 mod reference;

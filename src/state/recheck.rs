@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use super::{State, Table};
 use crate::cache::{CacheError, DueFiles, SegmentStore};
-use crate::identifiers::KeyHash;
 use crate::segment::Segment;
 
 impl State {
@@ -30,20 +29,6 @@ impl Table {
     pub(super) fn recheck(&self, segments: &SegmentStore) -> Result<(), CacheError> {
         let files = self.mapped_sections().map(|section| &**section.segment());
         segments.recheck(files, Duration::ZERO).inspect_err(|_| self.report_damaged_shards())
-    }
-
-    /// Returns the segments that lookups of `hashes` may read: those of their shards, and all changes since the base.
-    pub(crate) fn segments_of_keys(&self, hashes: impl Iterator<Item = KeyHash>) -> Vec<&Segment> {
-        let sharding = self.base.sharding();
-        let mut is_read = vec![false; sharding.shards() as usize];
-        hashes.for_each(|hash| is_read[sharding.shard(hash) as usize] = true);
-        let shards = self.base.shards().iter().zip(is_read).filter(|(_, is_read)| *is_read);
-        let base = shards.flat_map(|(shard, _)| {
-            let packed = shard.records.packed().map(|packed| &packed.section);
-            [shard.records.section_if_present(), packed, Some(&shard.keys_section)].into_iter().flatten()
-        });
-        let changes = self.overlay.live_sections().map(|(_, live)| live.section.records().section());
-        base.chain(changes).map(|section| &**section.segment()).collect()
     }
 
     /// As [`SegmentStore::recheck`], for the files of the changes since the base.

@@ -37,6 +37,8 @@ pub(super) struct Piece {
     pub(super) offset: u64,
     pub(super) length: u64,
     pub(super) position: u64,
+    /// The hash of the whole piece, when it was written.
+    pub(super) hash: u64,
 }
 
 impl Piece {
@@ -117,6 +119,16 @@ impl FinishedBlob {
         })
     }
 
+    /// Fails if the temporary file no longer has the bytes that were written to it (keeps semantics 24).
+    pub(crate) fn ensure_intact(&self) -> io::Result<()> {
+        for piece in &self.0.pieces {
+            if self.0.file.hash_at(piece.position, piece.length)? != piece.hash {
+                return Err(io::Error::new(io::ErrorKind::InvalidData, "it was damaged, so check the disk"));
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the bytes at `range` in several chunks, of which the large ones are mapped. Fails and panics as [`FinishedBlob::read_at`].
     pub(crate) fn chunks(&self, range: Range<u64>) -> io::Result<Vec<Bytes>> {
         let copy = |range: Range<u64>| {
@@ -146,6 +158,7 @@ impl FinishedBlob {
                 offset,
                 length: piece.end().min(end) - offset,
                 position: piece.position + (offset - piece.offset),
+                ..*piece
             }
         })
     }
@@ -154,5 +167,22 @@ impl FinishedBlob {
 impl fmt::Debug for FinishedBlob {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.debug_tuple("FinishedBlob").field(&self.0.header).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::format::samples::{blob, snapshot_sections};
+    use crate::format::{BlobKind, Compression};
+
+    #[test]
+    fn a_flipped_bit_in_any_piece_of_the_temporary_file_is_found_semantics_24() {
+        let blob = blob(BlobKind::Snapshot, Compression::Zstd { level: 1 }, &snapshot_sections(3000));
+        for piece in &blob.0.pieces {
+            blob.ensure_intact().unwrap();
+            blob.0.file.flip_bit(piece.position + piece.length - 1);
+            assert!(blob.ensure_intact().unwrap_err().to_string().contains("damaged"));
+            blob.0.file.flip_bit(piece.position + piece.length - 1);
+        }
     }
 }

@@ -7,10 +7,14 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
+use xxhash_rust::xxh3::Xxh3Default;
 
 use crate::cache::{BLOCK, Charge};
 use crate::format::FormatError;
 use crate::segment::map_range;
+
+/// The most bytes that are read at once to hash them.
+const READ_BYTES: u64 = 256 << 10;
 
 /// A temporary file without a name, written by many threads at once.
 #[derive(Debug)]
@@ -35,16 +39,35 @@ impl TemporaryFile {
     /// Reserves `length` bytes for a writer. Reserved bytes that are not written take no space on disk.
     pub(super) fn reserve(&self, length: u64) -> RangeWriter<'_> {
         let start = self.end.fetch_add(length, Ordering::Relaxed);
-        RangeWriter { file: &self.file, charge: &self.charge, start, position: start, end: start + length }
+        let (file, charge, hasher) = (&self.file, &self.charge, Xxh3Default::new());
+        RangeWriter { file, charge, start, position: start, end: start + length, hasher }
     }
 
     pub(super) fn read_at(&self, position: u64, bytes: &mut [u8]) -> io::Result<()> {
         self.file.read_exact_at(bytes, position)
     }
 
+    /// Reads written bytes again, and returns what should be their [`RangeWriter::hash`].
+    pub(super) fn hash_at(&self, position: u64, length: u64) -> io::Result<u64> {
+        let (mut hasher, mut buffer) = (Xxh3Default::new(), vec![0; length.min(READ_BYTES) as usize]);
+        for start in (0..length).step_by(READ_BYTES as usize) {
+            let bytes = &mut buffer[..(length - start).min(READ_BYTES) as usize];
+            self.read_at(position + start, bytes)?;
+            hasher.update(bytes);
+        }
+        Ok(hasher.digest())
+    }
+
     /// Returns written bytes without a copy. The file must not be written afterwards.
     pub(super) fn map(&self, position: u64, length: usize) -> io::Result<Bytes> {
         map_range(&self.file, position, length).map(Bytes::from_owner)
+    }
+
+    #[cfg(test)]
+    pub(super) fn flip_bit(&self, position: u64) {
+        let mut byte = [0];
+        self.read_at(position, &mut byte).unwrap();
+        self.file.write_all_at(&[byte[0] ^ 1], position).unwrap();
     }
 
     pub(super) fn error(&self, source: io::Error) -> FormatError {
@@ -59,12 +82,18 @@ pub(super) struct RangeWriter<'a> {
     pub(super) start: u64,
     position: u64,
     end: u64,
+    hasher: Xxh3Default,
 }
 
 impl RangeWriter<'_> {
     /// Returns the number of written bytes.
     pub(super) fn written(&self) -> u64 {
         self.position - self.start
+    }
+
+    /// Returns the hash of the written bytes.
+    pub(super) fn hash(&self) -> u64 {
+        self.hasher.digest()
     }
 }
 
@@ -75,6 +104,7 @@ impl Write for RangeWriter<'_> {
         let from = if self.position == self.start { self.start - self.start % BLOCK } else { self.position };
         self.charge.add(from, self.position - from + length as u64)?;
         let written = self.file.write_at(&bytes[..length], self.position)?;
+        self.hasher.update(&bytes[..written]);
         self.position += written as u64;
         Ok(written)
     }

@@ -107,6 +107,8 @@ struct EncodedSection {
     entry: SectionEntry,
     /// Position in the temporary file.
     position: u64,
+    /// The hash of the bytes at that position.
+    stored_hash: u64,
     digest: Option<Digest>,
 }
 
@@ -190,7 +192,7 @@ impl BlobWriter {
         let stored_length = stored.written();
         let entry = SectionEntry { id, codec, offset: 0, stored_length, plain_length, hash, unpacked_length };
         let digest = self.has_digests.then(|| Digest::of(plain));
-        let section = EncodedSection { entry, position: stored.start, digest };
+        let section = EncodedSection { entry, position: stored.start, stored_hash: stored.hash(), digest };
         self.sections.lock().unwrap_or_else(PoisonError::into_inner).push(section);
         Ok(())
     }
@@ -242,7 +244,8 @@ impl BlobWriter {
 
     /// Adds a section without its bytes. The finished blob must be [joined](FinishedBlob::joined_from).
     pub(crate) fn add_staged(&self, staged: &StagedSection) {
-        let section = EncodedSection { entry: staged.entry, position: 0, digest: staged.digest };
+        let section =
+            EncodedSection { entry: staged.entry, position: 0, stored_hash: 0, digest: staged.digest };
         self.sections.lock().unwrap_or_else(PoisonError::into_inner).push(section);
     }
 
@@ -277,11 +280,13 @@ impl BlobWriter {
 
         let mut out = self.file.reserve(head.len() as u64);
         out.write_all(&head).map_err(|error| self.file.error(error))?;
-        let mut pieces = vec![Piece { offset: 0, length: head.len() as u64, position: out.start }];
+        let mut pieces =
+            vec![Piece { offset: 0, length: head.len() as u64, position: out.start, hash: out.hash() }];
         pieces.extend(sections.iter().zip(&entries).map(|(section, entry)| Piece {
             offset: entry.offset,
             length: entry.stored_length,
             position: section.position,
+            hash: section.stored_hash,
         }));
         let reference = BlobReference { name: "a new blob".to_owned(), length, hash: ContentHash::of(&head) };
         let header = BlobHeader::parse(&head, &reference).expect("a written header is valid");

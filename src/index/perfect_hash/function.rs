@@ -81,6 +81,12 @@ impl<'a> PerfectHashRef<'a> {
         let pilot = self.pilots.get(bucket as usize).copied().unwrap_or_default();
         slot_of(mixed, pilot, self.slots)
     }
+
+    /// Returns the one pilot that [`PerfectHashRef::slot`] reads for `hash`, or none if there are no slots.
+    pub(crate) fn pilot_of(&self, hash: u64) -> &'a [u8] {
+        let bucket = bucket_of(mix(hash, self.constant), self.pilots.len() as u32) as usize;
+        self.pilots.get(bucket..=bucket).unwrap_or_default()
+    }
 }
 
 /// Returns the number of slots for `keys` keys. One in 64 stays empty, otherwise the last keys would not find a slot.

@@ -44,12 +44,14 @@ pub(crate) async fn upload(
     if blob.length() <= options.range_length {
         let read = upload.read(0, |blob| {
             let mut bytes = vec![0; blob.length() as usize];
-            blob.read_at(0, &mut bytes).map(|()| Bytes::from(bytes))
+            blob.read_at(0, &mut bytes).and_then(|()| blob.ensure_intact()).map(|()| Bytes::from(bytes))
         });
         dataset.put(name, read.await?).await?;
         progress.advance(blob.length());
     } else {
         upload.in_parts_with_retries(&**progress).await?;
+        // Nothing names the object yet, so a damaged one is only garbage.
+        upload.read(0, FinishedBlob::ensure_intact).await?;
     }
     Ok(blob.reference(name.to_string()))
 }

@@ -5,8 +5,9 @@ use rayon::prelude::*;
 use super::super::staged_records::partitioning;
 use super::{Preparation, ProducerError, TypeChange};
 use crate::format::{PartSums, RangeSums};
-use crate::identifiers::KeyHash;
+use crate::identifiers::{Fingerprint, KeyHash};
 use crate::state::{RowError, State, Table};
+use crate::wire::WireError;
 
 /// Fails if a manifest has no room for the sums of so many parts of so many types.
 pub(crate) fn ensure_room_for_parts(parts: u32, types: usize) -> Result<(), ProducerError> {
@@ -27,6 +28,12 @@ impl Preparation {
                 Some(sums) => changed(sums, parent, change),
                 None => RangeSums::of_table(table, self.parts),
             };
+            // The rows were read once more, and a damaged one must not get into the manifest.
+            let is_right = |sums: &RangeSums| {
+                sums.each().iter().map(|(_, share)| *share).sum::<Fingerprint>() == table.fingerprint()
+            };
+            let sums = sums
+                .and_then(|sums| if is_right(&sums) { Ok(sums) } else { Err(WireError::DamagedRow.into()) });
             let name = table.name();
             Ok((name.to_owned(), sums.map_err(|error| ProducerError::record(name, error))?))
         });

@@ -165,6 +165,28 @@ impl PackedRows {
         .map(drop)
     }
 
+    /// As [`Segment::is_part_intact`], for the tables that all rows share.
+    pub(crate) fn are_tables_intact(&self) -> bool {
+        self.segment.is_part_intact(self.area::<u8>(&self.tables))
+    }
+
+    /// As [`Segment::is_part_intact`], for the row in `slot` and the part of the directory that leads to it.
+    pub(crate) fn is_row_intact(&self, slot: u32) -> bool {
+        let (block, bits) = (slot as usize / BLOCK_SLOTS, self.offset_bits as usize);
+        let (Ok([first, end]), next_block) = (self.block(slot as usize), (block + 1) * BLOCK_SLOTS) else {
+            return false;
+        };
+        let start_of = |slot| self.first_bit(first as usize, slot).map(|bit| bit / 8);
+        let Ok(start) = start_of(slot) else { return false };
+        // The writer stores rows in the order of their slots. An unused slot shares the bytes of the row before it.
+        let later = slot + 1..self.slots.min(next_block as u32);
+        let offsets = slot as usize * bits / 8..(later.end as usize * bits).div_ceil(8);
+        let end = later.flat_map(start_of).find(|later| *later > start).unwrap_or(end as usize);
+        self.segment.is_part_intact(&self.area::<u32>(&self.blocks)[block..block + 2])
+            && self.segment.is_part_intact(&self.area::<u8>(&self.offsets)[offsets])
+            && self.area::<u8>(&self.rows).get(start..end).is_some_and(|row| self.segment.is_part_intact(row))
+    }
+
     /// Returns a reader of the texts at one pointer, or `None` if the rows lack that pointer.
     pub(crate) fn text_reader(&self, pointer: usize) -> Option<TextReader<'_>> {
         let record = self.fields.first()?;

@@ -19,11 +19,13 @@ use tokio::time::sleep;
 use super::{Cities, flips, print_counts};
 use crate::rules::fixture::{Events, Fixture};
 use crate::rules::store::Answer;
-use crate::support::cities::{add, cities, schema, upsert};
+use crate::support::cities::{add, cities, delete, schema, upsert};
 use crate::support::packing::packed;
 use crate::support::published;
 
 const COUNT: u32 = 300;
+/// A city that shares no block with the name of city 7, so that a delta for it does not meet damage there.
+const FAR_FROM_7: std::ops::Range<u32> = 2..3;
 
 /// A file with one flipped bit.
 struct Flip {
@@ -107,14 +109,30 @@ impl Site {
         paths
     }
 
-    /// Changes one letter in the name of a city, in each file that has it.
-    fn damage_city(&self, id: u32) {
+    /// Returns the files that have the name of a city, each with its place.
+    fn files_of_city(&self, id: u32) -> Vec<(PathBuf, u64)> {
         let name = self.cities[&id].as_bytes();
         let place =
             |path: &PathBuf| fs::read(path).unwrap().windows(name.len()).position(|text| text == name);
-        let sections = self.sections();
-        let flips = sections.iter().filter_map(|path| Some(Flip::at(path, place(path)? as u64)));
-        assert!(flips.count() > 0, "no file has city {id}");
+        let files: Vec<_> =
+            self.sections().iter().filter_map(|path| Some((path.clone(), place(path)? as u64))).collect();
+        assert!(!files.is_empty(), "no file has city {id}");
+        files
+    }
+
+    /// Changes one letter in the name of a city, in each file that has it.
+    fn damage_city(&self, id: u32) {
+        self.files_of_city(id).iter().for_each(|(path, at)| drop(Flip::at(path, *at)));
+    }
+
+    /// Returns a city that the producer does not find with its name.
+    fn misread_city(&self) -> Option<u32> {
+        let (table, mut buffer) = (self.producer.state().table("City").unwrap(), RowBuffer::new());
+        let misread = self.cities.iter().find(|(id, name)| {
+            let row = table.get_bytes(&id.to_le_bytes());
+            row.is_none_or(|row| buffer.read(row).text(0) != Ok(Some(name.as_str())))
+        });
+        misread.map(|(id, _)| *id)
     }
 
     /// Reads the cities in a scan, by their keys, and through the index if there is one.
@@ -222,7 +240,7 @@ async fn a_running_producer_rechecks_before_a_full_cycle_and_a_snapshot_semantic
 async fn a_running_producer_rechecks_from_time_to_time_and_not_for_each_delta_semantics_24() {
     let mut site = Site::of_writer(|builder| builder).await;
     site.damage_city(7);
-    published(site.rename(0..1, false).await);
+    published(site.rename(FAR_FROM_7, false).await);
     assert!(cities(site.producer.state()) != site.cities, "the delta has not hashed the rows");
     sleep(Duration::from_secs(120)).await;
     published(site.rename(7..8, false).await);
@@ -236,18 +254,78 @@ async fn a_running_producer_rechecks_from_time_to_time_and_not_for_each_delta_se
 
 /// The row is damaged between two rechecks. The delta once built its fingerprint on it, and no host could load it.
 #[tokio::test(start_paused = true)]
-async fn a_delta_hashes_the_files_that_it_builds_on_semantics_24() {
+async fn a_delta_checks_the_rows_that_it_builds_on_semantics_24() {
     for (deltas, is_in_base) in [(Deltas::Rows, true), (Deltas::Fields, true), (Deltas::Rows, false)] {
         let mut site = Site::of_writer(|builder| builder.deltas(deltas)).await;
         published(site.rename(7..8, false).await);
         let id = if is_in_base { 8 } else { 7 };
         site.damage_city(id);
-        sleep(Duration::from_millis(100)).await;
         let error = site.rename(id..id + 1, false).await.unwrap_err();
         assert_eq!((error.kind(), site.producer.version().0), (ErrorKind::Conflict, 2), "{error}");
         assert!(published(site.rename(id..id + 1, false).await).bytes.snapshot.is_none());
         site.check_dataset(&format!("{deltas:?}")).await;
     }
+}
+
+/// The damaged row equals the stated one, so the change would be lost.
+#[tokio::test(start_paused = true)]
+async fn a_damaged_row_does_not_hide_a_change_semantics_24() {
+    let mut site = Site::of_writer(|builder| builder).await;
+    site.damage_city(7);
+    let damaged = cities(site.producer.state())[&7].clone();
+    let change = |writer: &_| upsert(writer, &[(7, &damaged)]);
+    assert_eq!(site.producer.incremental(change).await.unwrap_err().kind(), ErrorKind::Conflict);
+    published(site.producer.incremental(change).await);
+    site.cities.insert(7, damaged);
+    site.check_dataset("").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn damage_during_a_full_cycle_is_not_published_semantics_24() {
+    let mut site = Site::of_writer(|builder| builder).await;
+    let files = site.files_of_city(7);
+    let all: Vec<_> = site.cities.iter().map(|(id, name)| (*id, name.as_str())).collect();
+    let populate = |writer: &_| {
+        files.iter().for_each(|(path, at)| drop(Flip::at(path, *at)));
+        add(writer, &all)
+    };
+    assert_eq!(site.producer.cycle(populate).await.unwrap_err().kind(), ErrorKind::Conflict);
+    assert!(matches!(site.publish_all().await.unwrap(), CycleOutcome::Unchanged(_)));
+    site.check_dataset("").await;
+}
+
+/// Flips bits in each file of a writer with a base and an overlay, and changes a city that it then reads wrongly.
+async fn damage_running_writer(is_packed: bool) {
+    let (mut refused, count) = (0, flips());
+    for (file, number) in (0..3).flat_map(|file| (0..count).map(move |number| (file, number))) {
+        let mut site = Site::new(|builder, _| builder.packed_snapshots(is_packed)).await;
+        published(site.rename(0..40, false).await);
+        let builder = site.fixture.producer_builder(schema()).memory(site.fixture.mapped());
+        site.producer = builder.start().await.unwrap();
+        assert_eq!(site.producer.state().table("City").unwrap().rows().any(|row| row.is_packed()), is_packed);
+        // A restarted writer takes the sums of a file when it first reads it, and this cycle reads them all.
+        if number % 4 != 0 {
+            let all: Vec<_> = site.cities.iter().map(|(id, name)| (*id, name.as_str())).collect();
+            site.producer.incremental(|writer| upsert(writer, &all)).await.unwrap();
+        }
+        // These are the rows of the base, those of the overlay, and the pilots.
+        let mut paths = site.sections();
+        paths.sort_by_key(|path| std::cmp::Reverse(path.metadata().unwrap().len()));
+        let flip = Flip::spread(&paths[file], number, count);
+        let Some(id) = site.misread_city() else { continue };
+        for tries in 1.. {
+            let outcome = match number % 2 {
+                0 => site.rename(id..id + 1, false).await,
+                _ => site.producer.incremental(|writer| delete(writer, id)).await,
+            };
+            let Err(error) = outcome else { break };
+            assert_eq!((error.kind(), tries), (ErrorKind::Conflict, 1), "{error}");
+            refused += 1;
+        }
+        site.cities.retain(|own, _| number % 2 == 0 || *own != id);
+        site.check_dataset(&format!("byte {} of file {file}", flip.at)).await;
+    }
+    assert!(refused >= count, "only {refused} cycles have met damage");
 }
 
 #[tokio::test(start_paused = true)]
@@ -266,7 +344,7 @@ async fn a_cycle_that_meets_damage_publishes_nothing_and_the_next_one_succeeds_s
 async fn a_background_snapshot_reveals_damage_to_its_producer_semantics_24() {
     let mut site = Site::of_writer(|builder| builder.background_snapshots(true).snapshot_every(1)).await;
     site.damage_city(7);
-    published(site.rename(0..1, false).await);
+    published(site.rename(FAR_FROM_7, false).await);
     sleep(Duration::from_millis(100)).await;
     published(site.rename(7..8, false).await);
     site.check_dataset("").await;
@@ -341,6 +419,12 @@ mod busy {
             })
             .await;
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_running_writer_publishes_no_damage_semantics_24() {
+        damage_running_writer(false).await;
+        damage_running_writer(true).await;
     }
 
     #[tokio::test(start_paused = true)]
