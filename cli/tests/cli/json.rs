@@ -222,6 +222,16 @@ fn errors_name_a_wrapped_array_and_the_words_of_python() {
 }
 
 #[test]
+fn a_carriage_return_ends_a_line_only_between_records() {
+    let (sandbox, content) =
+        (Sandbox::new(), lines(20_000, |id| format!("{{\"id\":{id},\"at\":\r{{\"x\":1}}}}")));
+    first(&sandbox, &content, &[]).succeeds();
+    let with_returns = content.replace('\n', "\r");
+    assert!(sandbox.publish("2.jsonl", &with_returns, &[]).succeeds().stdout.starts_with("unchanged"));
+    sandbox.publish("3.jsonl", &(with_returns + "{id}\r"), &[]).fails(3, &["3.jsonl:20001:2"]);
+}
+
+#[test]
 fn only_a_stored_or_given_float_may_round_a_number() {
     let long = "0.12345678901234567891";
     let item = format!(

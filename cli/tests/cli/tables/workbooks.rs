@@ -11,7 +11,7 @@ use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use super::{dataset, first, is_unchanged, publish, records};
-use crate::support::RunResult;
+use crate::support::{RunResult, Sandbox};
 
 /// The styles 1, 2 and 3 are a date, a date with a time, and a duration.
 const STYLES: &str = r#"<styleSheet><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="22"/><xf numFmtId="46"/></cellXfs></styleSheet>"#;
@@ -150,6 +150,54 @@ fn a_sheet_may_have_margins_titles_and_numbers_as_text() {
     publish(&sandbox, "2.xlsx", failed, &[]).fails(3, &["2.xlsx:3: field price", "#DIV/0!"]);
     publish(&sandbox, "2.xlsx", sheet(&["id|name|price", "1|a|<c><f>1+1</f></c>"]), &[])
         .fails(3, &["2.xlsx:2", "formula"]);
+}
+
+/// Returns the first version of a sheet whose column `x` has these cells, which are separated by bars.
+fn of_column(cells: &str) -> (Sandbox, RunResult) {
+    let rows: Vec<_> = (1..).zip(cells.split('|')).map(|(id, cell)| format!("{id}|{cell}")).collect();
+    let rows: Vec<_> = ["id|x"].into_iter().chain(rows.iter().map(String::as_str)).collect();
+    first("1.xlsx", sheet(&rows), &[])
+}
+
+#[test]
+fn fractions_that_are_stored_as_text_become_numbers() {
+    for cells in [
+        "'52000.5|'980",
+        "52,000.5|'980",
+        "52.000,5|'980",
+        "52 000,5|'980",
+        "52\u{a0}000,5|980,0",
+        "'52000.50|'980.00",
+        "'52000.50|980",
+    ] {
+        let (sandbox, result) = of_column(cells);
+        assert_eq!(notes(result), "");
+        assert_eq!(records(&sandbox), "{'id':1,'x':52000.5}{'id':2,'x':980.0}", "{cells}");
+    }
+}
+
+#[test]
+fn texts_that_may_be_no_numbers_are_refused_or_kept() {
+    for (cells, cause) in [
+        ("'1.9|'1.10", "may be a version"),
+        ("1.1|'1.10", "would become the same"),
+        ("'1.250|'980", "one reading"),
+        ("'1|'2|2,3", "may be a list"),
+        ("'12E3|'1.5", "may be a code"),
+        ("'0.12345678901234567891", "would round"),
+    ] {
+        of_column(cells).1.fails(3, &["field x", cause]);
+    }
+    for [one, two] in [["10115", "80331"], ["1.10", "1.2.3"], ["552 100 554", "542 051 180"]] {
+        let sandbox = of_column(&format!("'{one}|'{two}")).0;
+        assert_eq!(records(&sandbox), format!("{{'id':1,'x':'{one}'}}{{'id':2,'x':'{two}'}}"));
+    }
+}
+
+#[test]
+fn a_sheet_that_has_only_texts_is_read_like_csv() {
+    let sandbox = first("1.xlsx", sheet(&["id|price|zip", "'1|'2.5|'02134", "'2|'3|'10115"]), &[]).0;
+    assert_eq!(records(&sandbox), "{'id':1,'price':2.5,'zip':'02134'}{'id':2,'price':3.0,'zip':'10115'}");
 }
 
 #[test]

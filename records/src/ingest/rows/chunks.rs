@@ -236,6 +236,9 @@ impl<'a> ChunkReader<'a> {
         while !self.has_ended {
             let seen = chunk.bytes.len();
             self.fill(&mut chunk.bytes);
+            if matches!(self.cutter, Cutter::Lines) {
+                end_lines_at_returns(&mut chunk.bytes, seen.saturating_sub(1));
+            }
             if let Some(end) = self.cut(&chunk.bytes[seen..], &mut chunk.objects) {
                 // A last row without a line break stays with the rows above it, by which a footer is judged.
                 if !self.has_read_whole_table(chunk.bytes.len() - seen) {
@@ -322,5 +325,15 @@ impl<'a> ChunkReader<'a> {
             Cutter::Objects(_) => ": look for a brace that is never closed",
         };
         InputError::TooLong { file: self.source.name().to_owned(), line: self.line, limit: MAX_LINE, advice }
+    }
+}
+
+/// Turns each carriage return between two objects of JSON into a line feed. Elsewhere it is only whitespace.
+fn end_lines_at_returns(bytes: &mut [u8], mut at: usize) {
+    while let Some(found) = memchr::memchr(b'\r', &bytes[at..]) {
+        at += found + 1;
+        if bytes.get(at) == Some(&b'{') && bytes[..at].trim_ascii_end().ends_with(b"}") {
+            bytes[at - 1] = b'\n';
+        }
     }
 }

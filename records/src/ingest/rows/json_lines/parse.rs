@@ -396,9 +396,6 @@ impl Cursor<'_, '_> {
         let found = match rest.chars().next() {
             None => "the end of the line".to_owned(),
             Some('/') => COMMENT.to_owned(),
-            Some('{') if self.line[..self.at].ends_with('\r') => {
-                "a carriage return without a line feed".to_owned()
-            }
             Some(letter) if letter.is_control() => format!("the control character {letter:?}"),
             Some(letter) => format!("`{letter}`"),
         };

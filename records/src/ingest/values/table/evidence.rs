@@ -49,6 +49,8 @@ pub(super) enum Sort {
     Marked,
     /// A number that has more than digits.
     Fraction,
+    /// A number with a needless zero, such as `1.10`.
+    Padded,
     /// A number whose digits a float would change.
     Rounded,
     /// A number such as `12E3`, which no program writes.
@@ -81,7 +83,6 @@ pub(super) enum Sort {
 
 /// The cells of a column.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent observations")]
 pub(super) struct Seen {
     pub(super) shape: Shape,
     samples: [Option<Box<Sample>>; Sort::Word as usize + 1],
@@ -89,6 +90,8 @@ pub(super) struct Seen {
     pub(super) shortest: Option<Sample>,
     /// The number of texts that are numbers in another spelling than the plain one.
     pub(super) spelled: u64,
+    /// How many of those have only digits, but are texts in a sheet.
+    pub(super) whole_texts: u64,
     /// A bit for the length of each number that has only digits and spaces, as identifiers have. Other numbers set bit 0.
     pub(super) spaced: u64,
     pub(super) dates: u64,
@@ -100,8 +103,6 @@ pub(super) struct Seen {
     pub(super) has_other_words: bool,
     /// A bit for each number of decimals in a column of floats.
     pub(super) decimals: u64,
-    /// Whether a number has a needless zero, as `1.10` has.
-    pub(super) is_padded: bool,
     /// Whether one more cell that is clearly text would only be counted.
     is_free_text: bool,
     digit_check: DigitCheck,
@@ -209,11 +210,8 @@ impl Seen {
     fn add_float(&mut self, table: Table<'_>, expected: Option<Kind>, cell: &Cell<'_>, line: u64) {
         let text = &*cell.text;
         self.keep(Sort::Fraction, line, text);
-        // The numbers of a sheet have no spelling, and all their digits.
-        if table.header.dialect.is_sheet {
-            return;
-        }
-        if self.first(Sort::Point).is_none() {
+        // The numbers of a sheet have no spelling.
+        if self.first(Sort::Point).is_none() && !table.header.dialect.is_sheet {
             let sort = match may_be_grouped(text) {
                 true if table.is_exact(cell) => Sort::Marked,
                 true => Sort::Either,
@@ -226,10 +224,17 @@ impl Seen {
         {
             self.keep(Sort::Rounded, line, text);
         }
+        self.add_decimals(text, line);
+    }
+
+    #[inline]
+    fn add_decimals(&mut self, text: &str, line: u64) {
         let decimals = text.bytes().rev().take_while(u8::is_ascii_digit).count();
         if text[..text.len() - decimals].ends_with('.') {
             self.decimals |= 1 << decimals.min(63);
-            self.is_padded |= decimals > 1 && text.ends_with('0');
+            if decimals > 1 && text.ends_with('0') {
+                self.keep(Sort::Padded, line, text);
+            }
         } else if is_shortened(text) {
             self.keep(Sort::Shortened, line, text);
         } else if is_code(text) {
@@ -290,8 +295,11 @@ impl Seen {
             (point, comma) if point != comma => self.keep(Sort::Either, line, text),
             _ => {}
         }
-        if !text.bytes().all(|byte| byte.is_ascii_digit()) && text.contains(|it: char| it.is_ascii_digit()) {
+        if text.bytes().all(|byte| byte.is_ascii_digit()) {
+            self.whole_texts += 1;
+        } else if text.contains(|it: char| it.is_ascii_digit()) {
             self.keep(Sort::Fraction, line, text);
+            self.add_decimals(text, line);
         }
         self.spaced |= if is_digits(text) && text.contains(' ') { 1 << text.len().min(63) } else { 1 };
         self.spelled += 1;
@@ -352,12 +360,12 @@ impl Seen {
             self.shortest.take().into_iter().chain(later.shortest).min_by_key(|cell| cell.text.len());
         self.shape.merge(later.shape);
         self.spelled += later.spelled;
+        self.whole_texts += later.whole_texts;
         self.spaced |= later.spaced;
         self.dates += later.dates;
         self.has_iso_date |= later.has_iso_date;
         self.words += later.words;
         self.decimals |= later.decimals;
-        self.is_padded |= later.is_padded;
     }
 
     /// Returns the number of cells that are numbers in any spelling.

@@ -5,7 +5,7 @@ use std::collections::hash_map::Entry;
 
 use hollowcast::schema::infer::{Member, ObjectShape, Place};
 
-use super::evidence::{SAMPLE_LENGTH, Sample, Seen};
+use super::evidence::{SAMPLE_LENGTH, Sample, Seen, Sort};
 use super::header::{Header, OddRows};
 use super::remarks::Remarks;
 use super::stray_rows::{BELOW_TOTAL, StrayRows, Table, explain_row, if_no_header};
@@ -167,9 +167,9 @@ fn refuse_record_as_header(source: &Source, header: &Header) -> Result<(), Input
 /// Refuses a new column of floats that has both `1.1` and `1.10`. It reads the table once more if a column may have such twins.
 fn refuse_twins(Table { source, header, .. }: Table<'_>, all: &[Cells<'_>]) -> Result<(), InputError> {
     let may_have_twins = |at: &usize| {
-        let Cells { column, seen: Seen { shape, is_padded, decimals, .. }, .. } = all[*at];
+        let Cells { column, seen: seen @ Seen { shape, decimals, .. }, .. } = all[*at];
         column.kind.is_none()
-            && *is_padded
+            && seen.first(Sort::Padded).is_some()
             && decimals.count_ones() > 1
             && !shape.text.seen()
             && !shape.boolean.seen()

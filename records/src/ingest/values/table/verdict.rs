@@ -30,7 +30,10 @@ pub(super) fn choose_readings(
     spellings: &mut BTreeSet<String>,
 ) -> Result<HashMap<String, Reading>, InputError> {
     let (expected, dialect) = (table.source.expected(), table.header.dialect);
-    let numbers: Vec<_> = all.iter().filter(|cells| cells.has_numbers()).collect();
+    // A sheet keeps codes as texts on purpose, unless it has no number cell and even its fractions are texts.
+    let has_only_texts = all.iter().all(|cells| cells.seen.numbers() == cells.seen.spelled)
+        && all.iter().any(|cells| cells.column.kind.is_none() && cells.has_numbers(false));
+    let numbers: Vec<_> = all.iter().filter(|cells| cells.has_numbers(has_only_texts)).collect();
     let proves =
         |sort| numbers.iter().any(|cells| cells.seen.first(sort).is_some() && !cells.may_have_lists());
     let proven = match (proves(Sort::Point), proves(Sort::Comma)) {
@@ -118,13 +121,12 @@ impl<'c> Cells<'c> {
     }
 
     /// Whether the field has numbers, or a new column has only numbers and nulls.
-    fn has_numbers(self) -> bool {
-        let Seen { shape, words, dates, spaced, spelled, .. } = self.seen;
-        let has_plain = shape.integer.seen() || shape.float.seen();
-        // Texts in a sheet stay texts, and so do identifiers such as `552 100 554`, and names such as `Nan`.
+    fn has_numbers(self, counts_whole_texts: bool) -> bool {
+        let Seen { shape, words, dates, spaced, spelled, whole_texts, .. } = self.seen;
+        let has_plain = shape.integer.seen() || shape.float.seen() || counts_whole_texts && *whole_texts > 0;
+        // Identifiers such as `552 100 554` stay texts, and so do names such as `Nan`.
         let is_meant = has_plain
             || self.first(&[Sort::Fraction]).is_some()
-                && !self.table.header.dialect.is_sheet
                 && !(spaced.is_power_of_two() && *spaced > 1 && *spelled > 1);
         let has_others = words + dates > 0
             || shape.boolean.seen()
@@ -138,7 +140,7 @@ impl<'c> Cells<'c> {
         self.column.kind.is_none()
             && self.table.header.dialect.delimiter == Delimiter::COMMA
             && self.seen.first(Sort::Comma).is_some()
-            && self.seen.spelled < self.seen.shape.integer.count
+            && self.seen.spelled < self.seen.shape.integer.count + 2 * self.seen.whole_texts
     }
 
     /// Returns the decimal mark of a column of numbers, unless they have the plain spelling. `known` is that of the file.
@@ -183,6 +185,14 @@ impl<'c> Cells<'c> {
                 _ => Mark::Point,
             },
         };
+        let has_only_texts = dialect.is_sheet && self.seen.numbers() == self.seen.spelled;
+        let is_uneven = (self.seen.decimals | u64::from(self.seen.whole_texts > 0)).count_ones() > 1;
+        let may_have_versions =
+            has_only_texts && is_uneven && mark == Mark::Point && self.column.kind.is_none();
+        if let Some(cell) = self.seen.first(Sort::Padded).filter(|_| may_have_versions) {
+            let advice = self.as_text() + "; to store floats, " + self.typed("Float64");
+            return Err(self.refusal("a plain number", cell, " as text, which may be a version", advice));
+        }
         let is_plain = mark == Mark::Point && self.seen.spelled == 0 && self.first(&[Sort::Null]).is_none();
         Ok((!is_plain).then_some(mark))
     }
@@ -334,12 +344,7 @@ impl<'c> Cells<'c> {
             match (self.first(&[Sort::Dressed]), self.first(&[Sort::Placeholder, Sort::Word])) {
                 (Some(cell), _) => (cell, "write plain numbers such as -1249.90".into()),
                 (None, Some(cell)) if numbers > 0 && !self.is_in_key() => (cell, self.as_null(cell)),
-                _ => match self.first(&[Sort::Fraction]).filter(|_| self.table.header.dialect.is_sheet) {
-                    Some(cell) => {
-                        (cell, Message::new("if the sheet stores numbers as text, ") + self.typed("Float64"))
-                    }
-                    None => return Ok(()),
-                },
+                _ => return Ok(()),
             };
         let advice = advice + "; " + self.as_text();
         Err(self.refusal("a plain number", cell, ", which would make the column Text", advice))
