@@ -148,8 +148,8 @@ fn a_timestamp_without_values_waits_for_its_zone() {
     for at in ["2026-03-04T05:06:07", "2026-03-04T05:06:07Z"] {
         let sandbox = Sandbox::new();
         let empty = sandbox.publish("1.csv", "id,at\n1,\n", &options);
-        empty.fails(0, &["'at=timestamp(us,utc)'", "'at=timestamp(us)'"]);
-        assert!(!empty.stderr.contains("at=Text"), "{empty:?}");
+        empty.fails(0, &["column at of Event has no values yet"]);
+        assert!(!empty.stderr.contains("--column"), "{empty:?}");
         let filled = format!("id,at\n1,{at}\n");
         sandbox.publish("2.csv", &filled.replace('T', " "), &options).succeeds();
         sandbox.exports(&filled, &[]);

@@ -28,23 +28,6 @@ pub(super) fn label_notes(type_name: &str, inference: &Inference, content: Conte
     notes.collect()
 }
 
-/// Asks for the zone of a column of timestamps without values, unless its field has one.
-pub(super) fn zone_note(input: &TypeInput, column: &str, schema: &Schema) -> Option<Message> {
-    let label = input.field_in(schema, &column.replace("[]", "")).and_then(|field| field.label);
-    let typed = |to: &str| Advice::ColumnType { column: column.to_owned(), to: to.to_owned() };
-    (!matches!(label, Some(Logical::Timestamp { .. }))).then(|| {
-        let facts = format!(
-            "column {column} of {} has no values that show a time zone, so it gets no type yet; ",
-            input.name
-        );
-        Message::new(facts)
-            + typed("timestamp(us,utc)")
-            + " for times with offsets, or "
-            + typed("timestamp(us)")
-            + " for local ones"
-    })
-}
-
 /// Refuses a number of JSON that a new field of floats would round, and shows one for each stored field that does.
 ///
 /// A type that the user has given settles it.

@@ -15,7 +15,7 @@ use hollowcast::{Error, ErrorKind, Result, State};
 use super::error::Mismatch;
 use super::fills::fill_notes;
 use super::key_advice::key_advice;
-use super::labels::{label_notes, rounding_notes, zone_note};
+use super::labels::{label_notes, rounding_notes};
 use super::losses::LossCheck;
 use super::reading_advice::{missing_omissions, unused_options};
 use super::stored_records::NewestRecords;
@@ -188,7 +188,7 @@ impl SchemaSearch<'_> {
                         Message::new(facts) + wrapped.advice + "; if it is a record, " + Advice::AllRows;
                     return Err(Error::advising(ErrorKind::Invalid, message));
                 }
-                self.report(&input.name, records, &inference);
+                self.report(&input.name, &inference);
                 new_types.extend(is_new.then_some(&input.name));
                 empty.extend((is_new && !records.side.seen()).then(|| input.name.clone()));
                 widened.extend(inference.widened_columns.first().map(|_| input.name.clone()));
@@ -233,9 +233,8 @@ impl SchemaSearch<'_> {
         let declared = declared_columns.iter().filter(|declared| !declared.has_field(&input.name, schema));
         let columns = declared.chain(columns).filter(|given| given.is_in(&input.name, records));
         // The last type of a column counts.
-        let last: BTreeMap<_, _> = columns.map(|given| (&given.column, given)).collect();
-        let (undecided, last): (BTreeMap<_, _>, BTreeMap<_, _>) =
-            last.into_iter().partition(|(_, given)| given.lacks_zone(records));
+        let mut last: BTreeMap<_, _> = columns.map(|given| (&given.column, given)).collect();
+        last.retain(|_, given| !given.lacks_zone(records));
         let is_new = schema.is_none_or(|known| known.find_type(&input.name).is_none());
         let labels: Vec<_> =
             last.values().filter_map(|given| Some((given.column.clone(), given.label.clone()?))).collect();
@@ -247,7 +246,7 @@ impl SchemaSearch<'_> {
             columns.extend(texts.into_iter().map(|column| (column, DeclaredType::Text)));
         }
         let options = InferenceOptions { columns, widen: *widen };
-        let mut inference = match infer_with_labels(&observed, schema, &options, &labels) {
+        let inference = match infer_with_labels(&observed, schema, &options, &labels) {
             Err(error) if is_new => return Err(naming_all(error, &observed, schema, options, labels)),
             inference => inference.map_err(|error| self.suggest_fill(input, error, schema))?,
         };
@@ -255,11 +254,6 @@ impl SchemaSearch<'_> {
         self.refuse_new(input, &inference.new_columns)
             .map_err(|error| self.suggest_fill(input, error, schema))?;
         self.losses.refuse_missing(input, records, &inference.schema, &inference.new_columns)?;
-        inference.waiting_columns.retain(|column| !undecided.contains_key(column));
-        undecided
-            .keys()
-            .filter_map(|column| zone_note(input, column, &inference.schema))
-            .for_each(|note| self.tell(note));
         label_notes(&input.name, &inference, self.options.content)?
             .into_iter()
             .for_each(|note| self.tell(note));
@@ -277,7 +271,7 @@ impl SchemaSearch<'_> {
         (self.notice)(notice.into().on_one_line());
     }
 
-    fn report(&self, name: &str, records: &ObjectShape, inference: &Inference) {
+    fn report(&self, name: &str, inference: &Inference) {
         for column in &inference.new_columns {
             self.tell(format!("new column {column} of {name} becomes a field"));
         }
@@ -289,7 +283,7 @@ impl SchemaSearch<'_> {
                 "{name} is replaced, so all its records count as added; `hollowcast diff` shows the changes"
             ));
         }
-        if let Some(note) = empty_columns_note(name, &inference.waiting_columns, records) {
+        if let Some(note) = empty_columns_note(name, &inference.waiting_columns) {
             self.tell(note);
         }
     }
@@ -318,26 +312,17 @@ impl SchemaSearch<'_> {
 }
 
 /// Names the columns that get no field because they have no values.
-fn empty_columns_note(name: &str, columns: &[String], records: &ObjectShape) -> Option<Message> {
+fn empty_columns_note(name: &str, columns: &[String]) -> Option<String> {
     const LISTED_COLUMNS: usize = 20;
-    let (facts, purpose) = match columns {
-        [] => return None,
-        [column] => {
-            (format!("column {column} of {name} has no values yet, so it has no field"), " to give it one")
-        }
-        _ => {
-            let (count, listed) = (columns.len(), columns[..columns.len().min(LISTED_COLUMNS)].join(", "));
-            let rest = if count > LISTED_COLUMNS { ", …" } else { "" };
-            let facts = format!("{count} columns of {name} have no values yet, so they have no fields");
-            (format!("{facts}: {listed}{rest}"), " to give that one a field")
-        }
-    };
-    let has_cells =
-        |column: &&String| records.members().iter().any(|it| it.name == **column && it.shape.cells);
-    Some(match columns.iter().find(has_cells) {
-        Some(column) => Message::new(facts) + "; " + Advice::ColumnAsText(column.clone()) + purpose,
-        None => facts.into(),
-    })
+    let (count, listed) = (columns.len(), columns[..columns.len().min(LISTED_COLUMNS)].join(", "));
+    let rest = if count > LISTED_COLUMNS { ", …" } else { "" };
+    match count {
+        0 => None,
+        1 => Some(format!("column {listed} of {name} has no values yet, so it has no field")),
+        _ => Some(format!(
+            "{count} columns of {name} have no values yet, so they have no fields: {listed}{rest}"
+        )),
+    }
 }
 
 /// Whether the files have columns whose types are known without a record.

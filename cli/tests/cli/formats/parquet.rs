@@ -136,7 +136,7 @@ fn an_index_that_pandas_has_not_written_is_named() {
     let file = sample("pandas-range-index.parquet").display().to_string();
     let publish = |key| Sandbox::new().run("publish", &[&file, "--type=Tea", "--key", key]);
     publish("number").fails(3, &["the key number is the index of pandas", "index=True"]);
-    publish("name").fails(0, &["number is the index of pandas", "to keep it"]);
+    publish("name").fails(0, &["number is the index of pandas", "it is left out"]);
 }
 
 #[test]

@@ -43,7 +43,7 @@ fn rows_that_are_no_records_of_their_own_are_counted() {
 
 #[test]
 fn an_empty_column_gets_a_note() {
-    reads("id,remark\n1,\n", &[], "{'id':1}", &["--column remark=Text"]);
+    reads("id,remark\n1,\n", &[], "{'id':1}", &["column remark of Tea has no values yet"]);
     reads("id,remark\n1,\n", &["--column=remark=Text"], "{'id':1,'remark':null}", &[]);
 }
 
@@ -58,6 +58,7 @@ fn a_footer_and_a_short_row_are_shown() {
 #[test]
 fn empty_columns_share_one_note() {
     let result = first("1.csv", "id,a,b,c\n1,,,\n", &[]).1;
-    result.fails(0, &["3 columns of Tea", "a, b, c;", "--column a=Text"]);
+    result.fails(0, &["3 columns of Tea", "a, b, c\n"]);
+    assert!(!result.stderr.contains("--column"), "{result:?}");
     assert_eq!(result.stderr.matches("no values").count(), 1);
 }

@@ -57,7 +57,7 @@ pub(in crate::ingest) fn observe_tables(
         for (_, Heading { name, .. }) in left_out.into_iter().filter(|(_, it)| noted.insert(it.name.clone()))
         {
             (outlook.notice)(format!(
-                "column {name} of {} is the index of pandas and is left out; give the index a name to keep it",
+                "column {name} of {} is the index of pandas and is left out",
                 source.name()
             ));
         }
@@ -65,7 +65,7 @@ pub(in crate::ingest) fn observe_tables(
             table.headings.iter().flat_map(strings_for_data).filter(|path| noted.insert((*path).to_owned()))
         {
             (outlook.notice)(format!(
-                "column {path} of {} has strings, which its field of the type Data reads as base64; cast it to binary to store their bytes",
+                "column {path} of {} has strings, which its field of the type Data reads as base64",
                 source.name()
             ));
         }
@@ -73,7 +73,7 @@ pub(in crate::ingest) fn observe_tables(
             table.headings.iter().flat_map(doubles_for_floats).filter(|path| !outlook.given.contains(path));
         for path in rounded.filter(|path| !source.is_frame() && noted.insert((*path).to_owned())) {
             (outlook.notice)(format!(
-                "column {path} of {} has floats of 64 bits, which its field of the type Float32 rounds; widen the field to Float64 to keep all digits",
+                "column {path} of {} has floats of 64 bits, which its field of the type Float32 rounds",
                 source.name()
             ));
         }
@@ -133,15 +133,14 @@ fn without_rows<'a>(headings: impl Iterator<Item = &'a Heading>) -> ObjectShape 
 impl Outlook<'_> {
     /// Refuses a file whose key is an index that pandas has not written. Another such index gets a note.
     fn report_hidden_index(&self, source: &Source, name: &str) -> Result<(), InputError> {
-        let problem = format!(
-            "{name} is the index of pandas, which has written no column for it; write the file with `to_parquet(index=True)`"
-        );
+        let problem = format!("{name} is the index of pandas, which has written no column for it");
         if self.key.iter().any(|column| column == name)
             && source.origin.partition.iter().all(|it| it.name != name)
         {
-            return Err(source.read_error(0, std::io::Error::other(format!("the key {problem}"))));
+            let message = format!("the key {problem}; write the file with `to_parquet(index=True)`");
+            return Err(source.read_error(0, std::io::Error::other(message)));
         }
-        (self.notice)(format!("{}: {problem} to keep it", source.name()));
+        (self.notice)(format!("{}: {problem}, so it is left out", source.name()));
         Ok(())
     }
 
