@@ -20,6 +20,7 @@ mod threads;
 mod wording;
 
 use std::env;
+use std::ffi::OsString;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -50,8 +51,9 @@ pub fn command() -> clap::Command {
 pub fn run(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
     let parser = || command().version(version).mut_args(command_line::without_empty_variable);
-    let matches = help::parse(parser, GROUPS, &line)
-        .unwrap_or_else(|error| help::exit(&without_changing_suggestions(error)));
+    let matches = help::parse(parser, GROUPS, &line).unwrap_or_else(|error| {
+        help::exit(&with_message_for_why(without_changing_suggestions(error), &line))
+    });
     let CommandLine { common, command } = parsed(&matches);
     parsed::<StateFlags>(&matches).apply();
     if command.has_own_datasets() {
@@ -127,6 +129,19 @@ fn without_changing_suggestions(mut error: clap::Error) -> clap::Error {
             error.remove(ContextKind::Suggested);
         } else {
             error.insert(ContextKind::SuggestedSubcommand, ContextValue::Strings(names));
+        }
+    }
+    error
+}
+
+/// Suggests `--message` for `--why`, if the command in `line` has it. The two are not alike enough for clap.
+fn with_message_for_why(mut error: clap::Error, line: &[OsString]) -> clap::Error {
+    if matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if flag == "--why") {
+        let root = command();
+        let chosen = line.iter().fold(&root, |outer, word| outer.find_subcommand(word).unwrap_or(outer));
+        if chosen.get_arguments().any(|flag| flag.get_long() == Some("message")) {
+            error.remove(ContextKind::Suggested);
+            error.insert(ContextKind::SuggestedArg, ContextValue::String("--message".to_owned()));
         }
     }
     error

@@ -38,6 +38,16 @@ fn commands_that_change_a_dataset_are_not_suggested() {
 }
 
 #[test]
+fn why_leads_to_message_where_a_command_has_that() {
+    let run = |line: &str| RunResult::from(hollowcast().args(line.split(' ')).run_to_end());
+    for line in ["pin ./data 1 --why wrong", "rollout halt ./data --why=wrong"] {
+        run(line).fails(2, &["unexpected argument '--why'", "'--message'"]);
+    }
+    let refused = run("export ./data --why wrong");
+    assert!(refused.code == 2 && !refused.stderr.contains("--message"), "{refused:?}");
+}
+
+#[test]
 fn an_unknown_type_is_not_found() {
     let sandbox = published();
     for (verb, rest) in [
