@@ -22,8 +22,9 @@ def test_stored_rules_hold_unless_they_are_skipped_with_a_message(publish_items,
 
 def test_a_reference_is_declared_and_checked():
     frames = {"Brand": [{"id": 1}, {"id": 2}], "Product": [{"id": "P", "brand": 2}]}
-    with pytest.warns(hollowcast.NoteWarning, match="checks nothing.*with references"):
+    with pytest.raises(hollowcast.InvalidError, match="checks nothing.*with references"):
         hollowcast.publish("shop", frames, key={"Brand": "id", "Product": "id"}, no_dangling=True)
+    hollowcast.publish("shop", frames, key={"Brand": "id", "Product": "id"})
     assert hollowcast.publish("shop", references={"Product.brand": "Brand"}).version == 2
     with pytest.raises(hollowcast.InvalidError, match="P to 2"):
         hollowcast.publish("shop", delete={"Brand": [2]}, no_dangling=True)

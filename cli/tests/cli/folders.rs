@@ -210,6 +210,15 @@ fn tables_of_delta_and_iceberg_are_refused_with_python() {
 }
 
 #[test]
+fn the_output_of_a_streaming_job_is_refused() {
+    let sandbox = with(&[("out/_spark_metadata/0", "v1\n"), ("out/day=1/part-00000.csv", "id\n1\n")]);
+    for way in ["out", "out/day=1/part-00000.csv", "out/**/*.csv"] {
+        publish(&sandbox, way, &NEW).fails(3, &["out has _spark_metadata", "batch job"]);
+        publish(&sandbox, &url(&sandbox, way), &NEW).fails(3, &["out has _spark_metadata"]);
+    }
+}
+
+#[test]
 fn a_table_of_hudi_is_refused() {
     let files = ["t/.hoodie/hoodie.properties", "t/eu/de/.hoodie_partition_metadata", "t/eu/de/a.parquet"];
     let sandbox = with(&files.map(|file| (file, "PAR1")));

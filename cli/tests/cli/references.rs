@@ -35,10 +35,11 @@ fn a_reference_needs_no_files_and_must_fit() {
 }
 
 #[test]
-fn a_check_without_references_says_so() {
-    let (sandbox, warning) = (shop(), ["checks nothing", "--reference"]);
-    publish(&sandbox, &["--no-dangling"]).fails(0, &warning);
-    sandbox.run("delete", &["9", "--type", "Shop", "--no-dangling"]).fails(0, &warning);
+fn a_check_without_references_is_refused() {
+    let (sandbox, problem) = (shop(), ["checks nothing", "--reference"]);
+    publish(&sandbox, &["--no-dangling"]).fails(2, &problem);
+    sandbox.run("delete", &["9", "--type", "Shop", "--no-dangling"]).fails(2, &problem);
+    assert_eq!(sandbox.versions(), [1]);
 }
 
 #[test]

@@ -46,7 +46,7 @@ producer:
     checks:
       min_count: ["Airport=20000"]
       max_shrink: ["10%"]
-      no_dangling: true
+      no_dangling: false
       allow_shrink: false
       require: ["lat>=-90", "Airport:name!=null"]
       max_removed: ["10%"]

@@ -260,11 +260,9 @@ impl Publisher {
         self.prepare_next(input, newest, &Remembered::default())
     }
 
-    /// Refuses rules that do not fit `schema`, and warns of checks that have nothing to check.
+    /// Refuses rules that do not fit `schema`, and checks that have nothing to check.
     fn fit_checks(&self, schema: &hollowcast::Schema) -> Result<()> {
-        if let Some(warning) = self.checks.idle_warning(schema) {
-            (self.notice)(&warning.worded(self.wording).to_string());
-        }
+        self.checks.refuse_idle(schema)?;
         self.rules.refuse_misfits(schema)
     }
 

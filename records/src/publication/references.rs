@@ -169,10 +169,12 @@ pub(super) fn lost_references(before: &Schema, after: &Schema) -> Vec<String> {
 }
 
 impl Checks {
-    /// Returns a warning if one of the checks can check nothing in a version with `schema`.
-    #[must_use]
-    pub fn idle_warning(&self, schema: &Schema) -> Option<Message> {
-        let facts = "warning: the rule against dangling references checks nothing, because the schema declares no reference; declare one with ";
-        (self.no_dangling && !has_references(schema)).then(|| Message::new(facts) + Term::ReferenceOption)
+    /// Fails with an [`OptionsError`] if one of the checks can check nothing in a version with `schema`.
+    pub fn refuse_idle(&self, schema: &Schema) -> Result<()> {
+        let facts = "the rule against dangling references checks nothing, because the schema declares no reference; remove the rule, or declare one with ";
+        match self.no_dangling && !has_references(schema) {
+            true => Err(OptionsError::advising(Message::new(facts) + Term::ReferenceOption)),
+            false => Ok(()),
+        }
     }
 }

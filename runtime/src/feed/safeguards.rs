@@ -83,9 +83,7 @@ impl Safeguards {
     ///
     /// `unfilled` has the fields that `parent` has lost before.
     pub fn judge_schema(&self, parent: &State, unfilled: &FieldsByType, schema: &Schema) -> Result<bool> {
-        if let Some(warning) = self.checks.idle_warning(schema) {
-            tracing::warn!("{}", warning.worded(self.wording));
-        }
+        self.checks.refuse_idle(schema)?;
         let Losses { mut types, fields, changes, lacks_label } = Losses::between(parent.schema(), schema);
         if parent.version().is_none() || self.context.replaces(parent) {
             return Ok(lacks_label || fields.has_fields());

@@ -3,6 +3,8 @@
 use std::fs;
 use std::process::Command;
 
+use hollowcast::internal::format::MAX_TAGS;
+
 use super::{dataset, first, is_unchanged, publish, records};
 use crate::support::Sandbox;
 
@@ -16,6 +18,15 @@ fn the_words_for_null_hold_until_others_replace_them() {
         is_unchanged(publish(&sandbox, "2.csv", content, &[]));
         assert_eq!(records(&sandbox), format!("{{'id':1,'a':{one}}}{{'id':2,'a':{two}}}{{'id':3,'a':'x'}}"));
     }
+}
+
+#[test]
+fn a_version_without_room_for_what_is_remembered_is_refused() {
+    let (sandbox, _) = first("1.csv", "id,a\n1,x\n2,none\n", &["--null=none"]);
+    let tags: Vec<_> = (1..MAX_TAGS).map(|number| format!("--tag={number}=x")).collect();
+    let tags: Vec<_> = tags.iter().map(String::as_str).collect();
+    publish(&sandbox, "2.csv", "id,a\n1,y\n2,none\n", &tags).fails(3, &["no room", "fewer tags"]);
+    assert_eq!(sandbox.versions(), [1]);
 }
 
 #[test]

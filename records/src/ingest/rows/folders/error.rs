@@ -63,6 +63,11 @@ pub(super) enum FolderError {
          write it to another folder as plain Parquet, and publish that"
     )]
     Hudi(String),
+    #[error(
+        "{0} has _spark_metadata, so a streaming job writes it, and its files may also have the rows of failed \
+         batches; read it with Spark, write it to another folder with a batch job, and publish that"
+    )]
+    Stream(String),
 }
 
 impl Classify for FolderError {

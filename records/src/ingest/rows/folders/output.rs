@@ -96,6 +96,9 @@ pub(super) fn refuse_unfinished(tree: &mut Tree<'_>, folders: &BTreeSet<PathBuf>
         if tree.has(&temporary).unwrap_or(false) {
             return Err(FolderError::Temporary(tree.name(&temporary)).into());
         }
+        if tree.has(&folder.join("_spark_metadata")).unwrap_or(false) {
+            return Err(FolderError::Stream(tree.name(folder)).into());
+        }
     }
     Ok(())
 }
