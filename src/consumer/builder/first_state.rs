@@ -73,14 +73,14 @@ pub(super) async fn recorded_state(
     Ok(())
 }
 
-/// Refreshes until there is a state.
+/// Refreshes until there is a state. Returns whether it is a recorded one after all.
 pub(super) async fn first_state(
     follower: &mut Follower,
     watcher: &mut dyn AnnouncementWatcher,
     limit: FirstLimit,
     environment: &Environment,
-) -> Result<()> {
-    let mut pauses = backoff(FIRST_RETRY, LONGEST_RETRY);
+) -> Result<bool> {
+    let (mut pauses, mut is_first_try) = (backoff(FIRST_RETRY, LONGEST_RETRY), true);
     loop {
         let time_is_over = limit.end(environment);
         let ended = tokio::select! {
@@ -90,7 +90,10 @@ pub(super) async fn first_state(
         };
         let refreshed = ended.unwrap_or_else(|| Err(follower.start_takes_too_long()));
         follower.conclude(&refreshed).await;
-        let Err(error) = refreshed else { return Ok(()) };
+        let Err(error) = refreshed else { return Ok(false) };
+        if std::mem::take(&mut is_first_try) && follower.start_despite_deaths().boxed().await {
+            return Ok(true);
+        }
         let is_no_version = match error.downcast_ref() {
             // A cache may not have the pinned version yet.
             Some(LogError::NoVersion { version, latest, .. }) => !follower.is_web() || version < latest,

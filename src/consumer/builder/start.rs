@@ -157,10 +157,11 @@ impl ConsumerBuilder {
         let limit = FirstLimit::new(self.wait, begun, self.waits_for_download || !limits.compacts);
         recorded_state(&mut follower, limit, &environment).await?;
         let (mut watcher, bus_status) = watch(&dataset, self.bus, self.poll, self.spread);
-        let is_served = follower.has_state();
+        let mut is_served = follower.has_state();
         if !is_served {
             let limit = FirstLimit::new(self.wait, begun, self.waits_for_download);
-            workers::awaited(first_state(&mut follower, &mut *watcher, limit, &environment)).await?;
+            is_served =
+                workers::awaited(first_state(&mut follower, &mut *watcher, limit, &environment)).await?;
         }
         follower.settle_rows();
         let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));

@@ -16,10 +16,24 @@ use crate::workers;
 impl Follower {
     /// Loads the state that the host served last, or the fallback if this program refuses that state or died of it.
     pub(in crate::consumer) async fn warm_start(&mut self) -> Result<()> {
+        self.start_from_record(false).await
+    }
+
+    /// Loads a recorded state of which the program died, if the log cannot be read and so offers no other version.
+    /// Returns whether there is a state now.
+    pub(in crate::consumer) async fn start_despite_deaths(&mut self) -> bool {
+        if self.membership.is_some() && self.entry.load().is_none() {
+            usable(self.start_from_record(true).await);
+        }
+        self.has_state()
+    }
+
+    /// Considers only the states of which the program died, or only the others.
+    async fn start_from_record(&mut self, is_fatal: bool) -> Result<()> {
         if self.pinned.is_some()
             && let Some((record, loaded)) = self.reopen(vec![self.pinned_key()]).await?
             && self.pinned == Some(record.manifest.version)
-            && self.resume(&record, loaded).await?
+            && self.resume(&record, loaded, is_fatal).await?
         {
             self.reserve().await;
             self.tell_fleet(None);
@@ -28,11 +42,11 @@ impl Follower {
         let keys = vec![self.identity.ring.clone(), self.place_key()];
         let Some((record, last)) = self.reopen(keys).await? else { return Ok(()) };
         self.record_key = record.ring.clone();
-        if !self.resume(&record, last).await?
+        if !self.resume(&record, last, is_fatal).await?
             && let Some((older, fallback)) = self.reopen(vec![self.fallback_key()]).await?
             && older.manifest.version < record.manifest.version
         {
-            self.resume(&older, fallback).await?;
+            self.resume(&older, fallback, is_fatal).await?;
         }
         self.record_first_pin().await;
         self.reserve().await;
@@ -41,9 +55,9 @@ impl Follower {
     }
 
     /// Serves a recorded state if the program accepts it. Returns whether it does.
-    async fn resume(&mut self, record: &ServedState, loaded: Loaded) -> Result<bool> {
+    async fn resume(&mut self, record: &ServedState, loaded: Loaded, is_fatal: bool) -> Result<bool> {
         self.note_attempt(record.dataset, &record.manifest);
-        if self.is_fatal(record.dataset, record.manifest.version) {
+        if self.is_fatal(record.dataset, record.manifest.version) != is_fatal {
             return Ok(false);
         }
         if self.remote.as_ref().is_some_and(|remote| !remote.may_resume(&loaded)) {

@@ -155,9 +155,8 @@ async fn deaths_never_lead_back_from_a_rollback_semantics_33() {
     roll_back_to_first(&world).await;
     stays_after_two_deaths(&world, 3).await;
     world.store.set_frozen(true);
-    // With no version left to serve, the start may wait for the store.
-    let started = tokio::time::timeout(Duration::from_secs(60), world.resident().start()).await;
-    assert_ne!(started.ok().and_then(Result::ok).map(|consumer| version(&consumer)), Some(2));
+    let impatient = world.resident().wait(Wait::AtMost(Duration::from_secs(5)));
+    assert_eq!(version(&start(impatient).await), 3, "it is the only version that is safe");
 }
 
 #[tokio::test(start_paused = true)]
