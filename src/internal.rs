@@ -174,7 +174,7 @@ pub mod log {
         AddSnapshot, Claim, Commit, Decide, Decision, EntryKind, FailureCause, Hold, HoldHistory, HoldReason,
         Log, LogEntry, LogError, Lookback, ManifestReference, Operation, Pin, Place, PublishFailure,
         PublishOutcome, Refusal, Release, Rollout, RolloutError, RolloutState, SetPolicy, SnapshotReference,
-        Staging, StartRollout, StoredEntry, Tail, TailObject, Target, Unpin, last_entries,
+        Staging, StartRollout, StoredEntry, Suspect, Tail, TailObject, Target, Unpin, last_entries,
     };
 
     pub mod liveness {

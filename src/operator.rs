@@ -148,8 +148,8 @@ impl Operator {
     /// under a policy by a rollout.
     ///
     /// This works if they serve the records of the newest version, if the pin has frozen the version that was the
-    /// newest, if only one version waits for its review, and for a ring that only joins the others. Any other hold
-    /// needs [`Operator::unpin_at`].
+    /// newest and involves no other hold or rollback, if only one version waits for its review, and for a ring that
+    /// only joins the others. Any other hold needs [`Operator::unpin_at`].
     ///
     /// # Errors
     /// `NotFound` if the dataset does not exist, or if the ring has no target of its own; `Conflict` if a rollout holds it,
@@ -173,7 +173,8 @@ impl Operator {
     ///
     /// # Errors
     /// As [`Operator::unpin`]; `Conflict` if `version` is older than the one that was the newest when the hold began,
-    /// or is not the newest during a review.
+    /// or than the one after a rollback; and if it is not the newest during a review, or while the newest version has
+    /// the records of an earlier one again.
     pub async fn unpin_at(
         &mut self,
         ring: &str,
@@ -242,11 +243,16 @@ impl Operator {
     /// As [`Operator::promote`]; `NotFound` if the rollout is done and the version before is no longer kept.
     pub async fn take_back(&mut self, why: &str) -> Result<OperatorOutcome> {
         let taken_back = self.decide(Decision::Back, why).await;
-        taken_back.map_err(|error| self.with_pinned_version(error))
+        taken_back.map_err(|error| self.with_way_back(error))
     }
 
-    /// Replaces the advice to begin a rollout, which would lead past a pin of everyone.
-    fn with_pinned_version(&mut self, error: Error) -> Error {
+    /// Replaces the advice to begin a rollout, which sends nobody back, and would lead past a pin of everyone.
+    fn with_way_back(&mut self, error: Error) -> Error {
+        if matches!(error.downcast_ref(), Some(LogError::Rollout(RolloutError::None))) {
+            let message =
+                "the dataset has no rollout; to send consumers back, run `hollowcast pin URL previous`";
+            return error.with_message(message.into());
+        }
         let Some(pinned) = self.log.tail().known().and_then(|tail| tail.entry.pinned_version()) else {
             return error;
         };

@@ -232,8 +232,8 @@ pub enum RolloutError {
         served: Version,
         /// The version that it would get.
         newest: Version,
-        /// The version that the unpin has named, if any.
-        too_old: Option<Version>,
+        /// Why the unpin does not cover that version.
+        reason: String,
     },
     /// The rollout has ended.
     Over(String),
@@ -264,14 +264,10 @@ impl RolloutError {
                 Message::new(facts) + Advice::UnpinNow + " to give everyone the newest version"
             }
             Self::TakenBack(version) => Message::new(format!("version {version} was aborted")),
-            Self::Unconfirmed { ring, served, newest, too_old } => {
+            Self::Unconfirmed { ring, served, newest, reason } => {
                 let who = match ring.as_str() {
                     "" => "consumers stay".to_owned(),
                     ring => format!("ring {ring} stays"),
-                };
-                let reason = match too_old {
-                    Some(named) => format!("the hold also concerns versions after version {named}"),
-                    None => format!("nobody has declared version {newest} good"),
                 };
                 let compare = match served.is_none() {
                     true => format!("hollowcast export URL --version {newest}"),

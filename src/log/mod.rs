@@ -82,7 +82,7 @@ pub use lookback::Lookback;
 pub(crate) use marker::{Marker, Role};
 pub use operations::{
     AddSnapshot, Claim, Commit, Decide, Decision, HoldHistory, Operation, Pin, Release, SetPolicy,
-    StartRollout, Unpin,
+    StartRollout, Suspect, Unpin,
 };
 pub(crate) use operations::{RaiseFloor, WithBase};
 pub(crate) use ownership::Ownership;

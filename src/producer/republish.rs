@@ -21,7 +21,8 @@ use crate::workers;
 
 /// Stores the newest version of `chain` as the next one, and returns its commit. It is read through `unchecked` and written through `signed`.
 ///
-/// The version is a break, so that no route to it passes objects without digests.
+/// The version is a break, so that no route to it passes objects without digests. The copy of a rollback is a
+/// rollback too, so that complete records are still held after it.
 pub(crate) async fn republish(
     unchecked: &Dataset,
     chain: &Chain,
@@ -69,7 +70,6 @@ pub(crate) async fn republish(
         links: parent.child_links(old.reference.hash, entry.floor),
         writer: writer.to_owned(),
         message: message.to_owned(),
-        restores: None,
         patching: Patching::after(Some(parent), parent.patching.deltas, None),
         ..Manifest::clone(parent)
     };

@@ -145,7 +145,7 @@ impl World {
             Command::Unpin(good) => {
                 let unpin = Unpin { dataset, ring, only: None, staging: Staging::ByPolicy };
                 let (tail, began_by) = (self.tail.clone(), self.target_since);
-                let history = Some(HoldHistory { tail, began_by, has_same_records: false });
+                let history = Some(HoldHistory { tail, began_by, has_same_records: false, suspect: None });
                 &(faults.release)(Release { unpin, good, history })
             }
             Command::Start => &StartRollout { dataset, plan: None },

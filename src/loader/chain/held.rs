@@ -1,37 +1,48 @@
 //! Tells from the log since when everyone is held, and what they had at a time (keeps semantics 21).
 
+use futures::{StreamExt, TryStreamExt};
+
 use super::Chain;
 use super::previous::{INTERVENTIONS, everyone, is_unchanged};
-use super::taken_back::RolloutHistory;
+use super::taken_back::{RolloutHistory, content_of, unless_lost};
 use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result};
+use crate::format::Manifest;
 use crate::identifiers::Version;
 use crate::loader::VersionName;
-use crate::log::{EntryKind, HoldHistory, LogEntry, LogSearch};
+use crate::log::{EntryKind, HoldHistory, LogEntry, LogSearch, Suspect};
 
 impl Chain {
     /// Finds what decides on an unpin of `ring`, which declares the version `good` to be good.
     pub(crate) async fn hold_history(&self, ring: &str, good: Option<Version>) -> Result<HoldHistory> {
-        let tail = self.entry.clone();
-        let has_same_records = match (good, tail.target(ring).manifest, tail.latest) {
+        let (tail, served) = (self.entry.clone(), self.entry.target(ring));
+        let has_same_records = match (good, served.manifest, tail.latest) {
             (None, Some(served), Some(newest)) => {
                 RolloutHistory::new(self).have_equal_records(served, newest).await?
             }
             _ => false,
         };
-        let mut began_by = tail.latest_version();
+        let (mut began_by, mut suspect) = (tail.latest_version(), None);
         if !has_same_records {
-            match self.trace_hold(&mut began_by, good.unwrap_or(everyone(&tail).version())).await {
+            let is_first_hold = match self.trace_hold(&mut began_by, good).await {
                 // The entries up to the untrusted one still count.
-                Err(error) if error.kind() == ErrorKind::Untrusted => {}
+                Err(error) if error.kind() == ErrorKind::Untrusted => false,
                 traced => traced?,
+            };
+            let served = served.version();
+            if good.is_none() && !is_first_hold {
+                suspect = Some(Suspect { version: served.next(), reason: "it continues a hold".to_owned() });
+            } else if good.unwrap_or(served) >= began_by {
+                suspect = self.suspect(served, good).await?;
             }
         }
-        Ok(HoldHistory { tail, began_by, has_same_records })
+        Ok(HoldHistory { tail, began_by, has_same_records, suspect })
     }
 
     /// Lowers `began_by` to the newest version of ever earlier entries with the present hold, until it reaches `goal`.
-    async fn trace_hold(&self, began_by: &mut Version, goal: Version) -> Result<()> {
+    ///
+    /// Returns whether it has seen that everyone had no hold before.
+    async fn trace_hold(&self, began_by: &mut Version, goal: Option<Version>) -> Result<bool> {
         // The entries decide what consumers get, so a forged one must not count.
         let mut search = LogSearch::new(&self.dataset, &self.entry).checking_signatures();
         let mut entry = search.tail();
@@ -39,12 +50,54 @@ impl Chain {
             let earlier = search.last_before(entry.sequence, |other| is_unchanged(other, &entry)).await?;
             let Some(earlier) = earlier else { break };
             *began_by = search.first_from(earlier.sequence.0 + 1).await?.latest_version();
-            if *began_by <= goal || everyone(&earlier) != everyone(&entry) {
-                break;
+            if Some(*began_by) <= goal || everyone(&earlier) != everyone(&entry) {
+                return Ok(everyone(&earlier).hold.is_none());
             }
             entry = earlier;
         }
-        Ok(())
+        Ok(false)
+    }
+
+    /// Looks for a version that a person must see, although `good` is good, or although the pin has frozen `served`.
+    ///
+    /// That is the newest version if it returns to the records of one before `good`. Otherwise it is the version after
+    /// the latest rollback, because no manifest tells whether that version was a complete one.
+    async fn suspect(&self, served: Version, good: Option<Version>) -> Result<Option<Suspect>> {
+        let (newest, checked) = (self.entry.latest_version(), good.unwrap_or(served));
+        let mut manifests = self.recent_manifests(good.map_or(served, |_| Version::NONE)).await?;
+        if manifests.iter().all(|manifest| manifest.version != checked) {
+            manifests
+                .extend(unless_lost(async { self.manifest(&self.find(Some(checked)).await?).await }.await)?);
+        }
+        if let Some(last) = manifests.first().filter(|it| it.version == newest && it.restores.is_none()) {
+            let equal = manifests.iter().filter(|other| content_of(other) == content_of(last));
+            let equal: Vec<_> = equal.map(|other| other.version).collect();
+            if !equal.contains(&served)
+                && !equal.contains(&checked)
+                && let Some(original) = equal.iter().find(|version| **version < checked)
+            {
+                let reason = format!(
+                    "version {newest} has the records of version {original} again, and not those of version {checked}"
+                );
+                return Ok(Some(Suspect { version: newest, reason }));
+            }
+        }
+        let rollback = manifests.iter().find(|it| it.version >= checked && it.restores.is_some());
+        Ok(rollback.map(|rollback| {
+            let version = rollback.version.next();
+            let reason =
+                format!("version {version} follows a rollback, and may bring back what that has undone");
+            Suspect { version, reason }
+        }))
+    }
+
+    /// Reads the newest manifest and those that it lists, down to `oldest`, newest first. Lost ones are left out.
+    async fn recent_manifests(&self, oldest: Version) -> Result<Vec<Manifest>> {
+        let Some(newest) = &self.entry.latest else { return Ok(Vec::new()) };
+        let Some(newest) = unless_lost(self.manifest(newest).await)? else { return Ok(Vec::new()) };
+        let links = self.kept_links(&newest).filter(|link| link.version >= oldest).cloned().collect();
+        let earlier: Vec<_> = self.fetch_all(links).map(unless_lost).try_collect().await?;
+        Ok([newest].into_iter().chain(earlier.into_iter().flatten().map(|(_, manifest)| manifest)).collect())
     }
 
     /// Returns the version that everyone had at `time`, when `newest` was the newest one.

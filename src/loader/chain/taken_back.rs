@@ -14,7 +14,7 @@ use futures::{FutureExt, TryFutureExt};
 use super::Chain;
 use crate::advice::Message;
 use crate::error::{Error, ErrorKind, Result};
-use crate::format::ManifestReference;
+use crate::format::{Manifest, ManifestReference};
 use crate::identifiers::{Fingerprint, Version};
 use crate::loader::VersionName;
 use crate::log::{LogEntry, LogError, LogSearch, RolloutError, RolloutState};
@@ -82,6 +82,10 @@ impl Reach {
 /// The fingerprint of each type. Versions with equal records have equal ones.
 type Content = BTreeMap<String, Fingerprint>;
 
+pub(super) fn content_of(manifest: &Manifest) -> Content {
+    manifest.types.iter().map(|summary| (summary.name.clone(), summary.fingerprint)).collect()
+}
+
 /// The rollouts of a dataset, as far as they were read.
 pub(super) struct RolloutHistory {
     chain: Chain,
@@ -127,20 +131,19 @@ impl RolloutHistory {
     ) -> Result<bool> {
         for reference in [one, other] {
             if !self.contents.contains_key(&reference) {
-                let content = unless_lost(self.content_of(reference).await)?;
+                let content = unless_lost(self.read_content(reference).await)?;
                 self.contents.insert(reference, content);
             }
         }
         Ok(self.contents[&one].is_some() && self.contents[&one] == self.contents[&other])
     }
 
-    async fn content_of(&self, reference: ManifestReference) -> Result<Content> {
+    async fn read_content(&self, reference: ManifestReference) -> Result<Content> {
         if reference.version < self.chain.entry.floor || !self.chain.can_verify(&reference) {
             // This fails for a deleted version. Otherwise the manifests on the way have the digest.
             self.chain.find(Some(reference.version)).await?;
         }
-        let types = self.chain.manifest(&reference).await?.types.into_iter();
-        Ok(types.map(|summary| (summary.name, summary.fingerprint)).collect())
+        Ok(content_of(&self.chain.manifest(&reference).await?))
     }
 
     /// Lists how the rollouts of `versions` have ended, the latest first.

@@ -17,7 +17,7 @@ pub(super) use claim::fenced;
 pub use commit::Commit;
 pub(crate) use floor::RaiseFloor;
 pub use pin::{Pin, Unpin};
-pub use release::{HoldHistory, Release};
+pub use release::{HoldHistory, Release, Suspect};
 pub use rollout::{Decide, Decision, SetPolicy, StartRollout};
 pub(crate) use with_base::WithBase;
 

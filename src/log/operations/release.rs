@@ -26,6 +26,17 @@ pub struct HoldHistory {
     pub began_by: Version,
     /// Whether the newest version has the records that the ring serves.
     pub has_same_records: bool,
+    /// A version that may bring withdrawn data back, whenever the hold began.
+    pub suspect: Option<Suspect>,
+}
+
+/// A version that an unpin releases only if it names this version or a later one. It may not exist yet.
+#[derive(Clone, Debug)]
+pub struct Suspect {
+    /// The version.
+    pub version: Version,
+    /// Why it is suspect, for people.
+    pub reason: String,
 }
 
 impl HoldHistory {
@@ -54,16 +65,22 @@ impl Release {
         let (ring, newest) = (&self.unpin.ring, tail.latest_version());
         let history = self.history.as_ref().filter(|history| history.applies_to(tail));
         let oldest = history.filter(|_| !is_review(tail)).map_or(newest, |history| history.began_by);
-        let is_allowed = match self.good {
-            Some(good) => good >= oldest,
-            None if history.is_some_and(|it| it.has_same_records && it.tail.latest == tail.latest) => true,
-            None => ring == EVERYONE && withdraws_nothing(tail, oldest),
+        let is_unnamed = |suspect: &&Suspect| suspect.version <= newest && self.good < Some(suspect.version);
+        let suspect = history.and_then(|history| history.suspect.as_ref()).filter(is_unnamed);
+        let reason = match (self.good, suspect) {
+            (Some(good), _) if good < oldest => {
+                format!("the hold also concerns versions after version {good}")
+            }
+            (Some(_), Some(suspect)) => suspect.reason.clone(),
+            (Some(_), None) => return Ok(()),
+            _ if history.is_some_and(|it| it.has_same_records && it.tail.latest == tail.latest) => {
+                return Ok(());
+            }
+            (None, None) if ring == EVERYONE && withdraws_nothing(tail, oldest) => return Ok(()),
+            _ => format!("nobody has declared version {newest} good"),
         };
-        if is_allowed {
-            return Ok(());
-        }
         let (ring, served) = (ring.clone(), tail.target(ring).version());
-        Err(RolloutError::Unconfirmed { ring, served, newest, too_old: self.good })
+        Err(RolloutError::Unconfirmed { ring, served, newest, reason })
     }
 }
 

@@ -207,3 +207,15 @@ mod busy {
         site.verify().await.unwrap();
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn complete_records_are_held_after_the_adoption_of_a_rollback_semantics_21() {
+    let site = Site::empty();
+    for name in ["good", "bad"] {
+        publish(producer(&site.keyless()), name).await.unwrap();
+    }
+    producer(&site.keyless()).start().await.unwrap().rollback(Version(1)).await.unwrap();
+    site.adopt().await;
+    site.publish("bad").await.unwrap();
+    assert_eq!(served(&site.start("a").await.unwrap()), "good");
+}

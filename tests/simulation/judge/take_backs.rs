@@ -43,14 +43,14 @@ impl Judge {
         }
     }
 
-    /// Tells whether a person's pin or abort keeps everyone from a version that was the newest then.
+    /// Tells whether a person's pin or abort has kept everyone from a version that was the newest then, and no unpin has followed.
     fn is_withdrawn(&self) -> bool {
         let mut earlier = None;
         self.entries_from(self.first).fold(false, |was_withdrawn, entry| {
             let everyone = entry.target("");
             let is_changed = earlier.replace(everyone) != Some(everyone);
             match entry.kind {
-                EntryKind::Pin if is_changed => everyone.manifest != entry.latest,
+                EntryKind::Pin if is_changed => was_withdrawn || everyone.manifest != entry.latest,
                 EntryKind::Back if !entry.writer.starts_with("controller") => true,
                 _ => was_withdrawn && !is_changed,
             }
