@@ -209,7 +209,8 @@ pub mod reload {
 
 pub mod retention {
     pub use crate::retention::backlog::Backlog;
-    pub use crate::retention::choice::{RetentionChoice, awaits_period};
+    pub use crate::retention::choice::RetentionChoice;
+    pub use crate::retention::stored::StoredPolicy;
 }
 
 pub mod rules {

@@ -21,6 +21,7 @@ mod wording;
 
 use std::env;
 use std::ffi::OsString;
+use std::iter::successors;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -32,6 +33,7 @@ use hollowcast_cli_common::{signing, state_directory};
 use hollowcast_runtime::log_queue;
 use tokio::runtime::Runtime;
 
+use arguments::DatasetUrl;
 use cmd::Lifetime;
 use command_line::{CommandLine, GROUPS};
 use hollowcast_runtime::{exit, interrupt, log, output, progress};
@@ -60,6 +62,10 @@ pub fn run(version: &'static str) -> ExitCode {
         hollowcast::internal::signing::ignore_defaults();
     } else {
         parsed::<SigningFlags>(&matches).apply();
+    }
+    let innermost = successors(Some(&matches), |outer| Some(outer.subcommand()?.1)).last();
+    if let Some(url) = innermost.and_then(|matches| matches.try_get_one::<DatasetUrl>("dataset").ok()?) {
+        output::name_dataset(wording::dataset_arguments(url.to_string(), &common));
     }
     let is_by_environment = matches.value_source("log") == Some(ValueSource::EnvVariable);
     let origin = if is_by_environment { "RUST_LOG=" } else { "--log " };

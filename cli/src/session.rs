@@ -129,6 +129,17 @@ pub(crate) fn explained(name: VersionName, version: Version) -> Version {
     version
 }
 
+/// Returns an error if a folder without a log has versions, so that a command for a `/*` does not pass it over.
+pub(crate) async fn lost_log(folder: &Dataset) -> Option<Error> {
+    let problem = format!(
+        "{folder} has versions but no log; restore the dataset from a backup, or delete the rest of it"
+    );
+    match folder.has_manifests().await {
+        Ok(has_versions) => has_versions.then(|| Error::new(ErrorKind::Corrupt, problem)),
+        Err(error) => Some(error.into()),
+    }
+}
+
 /// Prints a warning.
 pub(crate) fn warn(text: &str) {
     message(format_args!("warning: {text}"));

@@ -33,6 +33,8 @@ pub struct Listing {
     pub present: Vec<Dataset>,
     /// Folders that could not be listed, and may be datasets.
     pub unreadable: Vec<(Dataset, Error)>,
+    /// Folders that are no datasets, or have lost their log.
+    pub without_log: Vec<Dataset>,
     /// Known datasets that have vanished, and are not retired yet.
     pub missing: Vec<String>,
     /// The datasets that this search has retired.
@@ -108,7 +110,7 @@ async fn list(store: &Store, is_healthy: impl Fn(&Dataset) -> bool) -> Result<Li
     for (exists, folder) in stream::iter(checks).buffered(REQUESTS).collect::<Vec<_>>().await {
         match exists {
             Ok(true) => listing.present.push(folder),
-            Ok(false) => {}
+            Ok(false) => listing.without_log.push(folder),
             Err(error) => listing.unreadable.push((folder, error.into())),
         }
     }

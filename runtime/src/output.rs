@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 use std::io::{self, BufWriter, StdoutLock, Write};
+use std::sync::OnceLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
@@ -15,6 +16,23 @@ use crate::{log_queue, progress};
 
 /// Error message for a failed write to standard output.
 pub const NOT_WRITTEN: &str = "cannot write to standard output";
+
+/// The arguments that name the dataset of the running command.
+static DATASET: OnceLock<String> = OnceLock::new();
+
+/// Makes messages show these arguments where they advise a command about a hold for `URL`.
+pub fn name_dataset(arguments: String) {
+    DATASET.get_or_init(|| arguments);
+}
+
+/// Replaces `URL` in the commands about holds, so that they can be pasted.
+#[must_use]
+pub fn with_dataset(text: String) -> String {
+    let Some(dataset) = DATASET.get() else { return text };
+    ["pin", "unpin", "diff", "export"].iter().fold(text, |text, verb| {
+        text.replace(&format!("`hollowcast {verb} URL"), &format!("`hollowcast {verb} {dataset}"))
+    })
+}
 
 /// Returns standard output with a buffer, which must be flushed at the end.
 #[must_use]
@@ -54,8 +72,10 @@ pub fn message(text: impl Display) {
 /// Prints like [`message`], but takes no advice, key, cell or column for a secret.
 pub fn print_message(message: &Message) {
     progress::clear();
-    let text: String =
-        message.redacted(redacted).split('\n').map(|line| format!("{}\n", escaped(line))).collect();
+    let text: String = with_dataset(message.redacted(redacted))
+        .split('\n')
+        .map(|line| format!("{}\n", escaped(line)))
+        .collect();
     write_to_stderr(&text);
 }
 

@@ -112,8 +112,8 @@ fn words(advice: &Advice) -> Words {
             "" => format!("run `hollowcast unpin URL {version}`").into(),
             ring => format!("run `hollowcast unpin URL {version} --ring {ring}`").into(),
         },
-        Advice::UnpinNow => "run `hollowcast unpin --now`".into(),
-        Advice::UnpinWithPlan => "run `hollowcast unpin URL VERSION --plan`".into(),
+        Advice::UnpinNow => "run `hollowcast unpin URL VERSION --now`".into(),
+        Advice::UnpinWithPlan => "run `hollowcast unpin URL VERSION --plan PLAN`".into(),
         Advice::WaitOrTakeOver => "wait for it (`--wait`), or take over (`--take-over`)".into(),
         Advice::Widen { column, to } => format!(
             "pass --widen with all records to make the field {to} (in a first version: --column {}={to})",

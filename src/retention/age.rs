@@ -9,14 +9,17 @@ use futures::StreamExt;
 use crate::environment::milliseconds;
 use crate::error::{Error, Result};
 use crate::format::{MAX_LINKS, ManifestLink};
-use crate::identifiers::Version;
+use crate::identifiers::{Sequence, Version};
 use crate::loader::Chain;
-use crate::log::LogEntry;
+use crate::log::{LogEntry, LogSearch};
 use crate::store::dataset::DatasetInternals;
 use crate::store::objects::DatasetObjects;
-use crate::store::{Dataset, ObjectKind};
+use crate::store::{Dataset, ObjectKind, ObjectName};
 
-/// Returns the oldest version that was the newest within `max_age`, or `limit` if that is older.
+/// The most entries that are read to find the holds within the period. In a busy log, a short hold can lie between two.
+const HOLD_SAMPLES: usize = 64;
+
+/// Returns the oldest version that was the newest or the target of a ring within `max_age`, or `limit` if that is older.
 ///
 /// Dates need not be in order, so they are read from the oldest version on, up to the first young one. This costs a request for each version
 /// that may be deleted. A version without a credible date is old if a later one is.
@@ -63,7 +66,33 @@ pub(super) async fn oldest_within(
             break;
         }
     }
-    Ok(oldest.min(limit))
+    let (oldest, tail) = (oldest.min(limit), chain.entry());
+    if oldest <= tail.oldest_version() || tail.interventions() == 0 {
+        return Ok(oldest);
+    }
+    // A date that is further ahead than the period is not credible.
+    let is_young = |entry: &LogEntry| milliseconds(entry.at).abs_diff(now) < now - begin;
+    let held = Box::pin(oldest_held(dataset, tail, is_young)).await?;
+    Ok(held.map_or(oldest, |held| held.clamp(tail.oldest_version(), oldest)))
+}
+
+/// Returns the oldest version at which a ring was held in the young entries, or in the last one before them.
+async fn oldest_held(
+    dataset: &Dataset,
+    tail: &LogEntry,
+    is_young: impl Fn(&LogEntry) -> bool,
+) -> Result<Option<Version>> {
+    // A search that passed the oldest entry would list the whole log.
+    let listed = dataset.list_until(&ObjectName::LogEntry(Sequence(1))).await?;
+    let Some(ObjectName::LogEntry(first)) = listed.iter().map(|object| object.name).min() else {
+        return Ok(None);
+    };
+    let mut search = LogSearch::new(dataset, tail);
+    let first = search.first_from(first.0).await?;
+    let last_old = search.last_between(first, Sequence(tail.sequence.0 + 1), is_young).await?;
+    let entries = search.around_interventions(last_old, HOLD_SAMPLES).await?;
+    let held = entries.iter().filter(|entry| entry.held_versions() > 0);
+    Ok(held.map(|entry| entry.oldest_needed()).min())
 }
 
 /// As [`Chain::readable_links`], but may leave out versions after `limit`. A pin can keep any number of them.

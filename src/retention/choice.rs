@@ -134,14 +134,6 @@ impl RetentionChoice {
     }
 }
 
-/// Tells whether the services of a dataset delete nothing until someone states a period. Costs a request.
-///
-/// # Errors
-/// `Corrupt` if the stored policy is damaged; any error of the store.
-pub async fn awaits_period(dataset: &Dataset, tail: &LogEntry) -> Result<bool> {
-    Ok(StoredPolicy::read(dataset, tail.dataset).await?.is_some_and(|stored| stored.awaits_period))
-}
-
 /// The error of a service that waits for a period.
 pub(super) fn no_period() -> Error {
     let problem = "no retention period is stated, and the default would delete over a tenth of the versions, so none is \

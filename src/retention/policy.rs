@@ -19,7 +19,7 @@ use crate::store::Dataset;
 pub struct RetentionPolicy {
     /// The number of versions to keep, counted back from the lowest target and including it; at least 1. Default: 64.
     pub versions: u64,
-    /// Versions that were the newest within this time are kept. Default: 7 days. That is longer than a weekend.
+    /// Versions that were the newest, or the target of a ring, within this time are kept. Default: 7 days. That is longer than a weekend.
     pub max_age: Duration,
 }
 

@@ -16,16 +16,31 @@ const LIMIT: u64 = 4096;
 
 /// The stored policy. The default applies where it states nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct StoredPolicy {
-    pub(super) versions: Option<u64>,
-    pub(super) max_age: Option<Duration>,
+pub struct StoredPolicy {
+    /// See [`RetentionPolicy::versions`](super::RetentionPolicy::versions).
+    pub versions: Option<u64>,
+    /// See [`RetentionPolicy::max_age`](super::RetentionPolicy::max_age).
+    pub max_age: Option<Duration>,
     /// Whether a service has found much to delete with the default, so that services wait until a period is stated.
-    pub(super) awaits_period: bool,
+    pub awaits_period: bool,
 }
 
 impl StoredPolicy {
     /// Reads the policy. One that an earlier dataset at this URL has left behind does not count.
-    pub(super) async fn read(dataset: &Dataset, id: DatasetId) -> Result<Option<Self>> {
+    ///
+    /// # Errors
+    /// `Corrupt` if it is damaged; any error of the store.
+    pub async fn read(dataset: &Dataset, id: DatasetId) -> Result<Option<Self>> {
+        let found = Self::read_with_owner(dataset).await?;
+        Ok(found.filter(|(owner, _)| *owner == id.to_string()).map(|(_, policy)| policy))
+    }
+
+    /// Fails like [`StoredPolicy::read`], for a caller that has not read the log.
+    pub async fn check(dataset: &Dataset) -> Result<()> {
+        Self::read_with_owner(dataset).await.map(drop)
+    }
+
+    async fn read_with_owner(dataset: &Dataset) -> Result<Option<(String, Self)>> {
         let found = dataset.find_at(&dataset.path_of(NAME), LIMIT).await.map_err(Error::from);
         let decoded = match found {
             Ok(None) => return Ok(None),
@@ -33,14 +48,14 @@ impl StoredPolicy {
             Err(error) if error.is_loss() => None,
             Err(error) => return Err(error),
         };
-        let Some((owner, policy)) = decoded else {
+        let Some(decoded) = decoded else {
             let problem = format!(
                 "{dataset}/{NAME} is damaged, so the retention period is unknown and nothing is deleted; state it \
                  again with `hollowcast retain URL --max-age TIME`"
             );
             return Err(Error::new(ErrorKind::Corrupt, problem));
         };
-        Ok((owner == id.to_string()).then_some(policy))
+        Ok(Some(decoded))
     }
 
     pub(super) async fn write(self, dataset: &Dataset, id: DatasetId) -> Result<()> {

@@ -52,10 +52,21 @@ impl StoreFolders for Store {
 impl Dataset {
     /// Tells whether the dataset has a log. Costs one request, however long the log is.
     pub async fn exists(&self) -> Result<bool, StoreError> {
-        let log = self.folder(ObjectKind::Log);
+        self.has_any(ObjectKind::Log).await
+    }
+
+    /// Tells whether the folder has a manifest, with or without a log. Costs one request.
+    #[doc(hidden)]
+    pub async fn has_manifests(&self) -> Result<bool, StoreError> {
+        self.has_any(ObjectKind::Manifests).await
+    }
+
+    async fn has_any(&self, kind: ObjectKind) -> Result<bool, StoreError> {
+        let folder = self.folder(kind);
         // Other names can come first, such as the empty object that some programs write for each folder.
-        let is_entry = |object: ObjectMeta| future::ready(self.name_of(&object.location).is_some());
-        self.retry(&log, || self.store().client().list(Some(&log)).take(FIRST_NAMES).try_any(is_entry)).await
+        let is_object = |object: ObjectMeta| future::ready(self.name_of(&object.location).is_some());
+        self.retry(&folder, || self.store().client().list(Some(&folder)).take(FIRST_NAMES).try_any(is_object))
+            .await
     }
 }
 

@@ -109,7 +109,7 @@ fn the_flags_of_the_page_exist() {
     assert!(checked > 8, "{checked} flags");
     let RetentionPolicy { versions, max_age } = RetentionPolicy::default();
     for default in [versions.to_string(), humantime::format_duration(max_age).to_string()] {
-        assert!(cli.contains(&format!("[default: {default}, or as remembered]")), "{default}");
+        assert!(cli.contains(&format!("[default: {default}, or more if remembered]")), "{default}");
     }
     assert!(PAGE.contains("| `warn` | | `--log`, `RUST_LOG` |") && cli.contains("unwrap_or(\"warn\")"));
     assert!(

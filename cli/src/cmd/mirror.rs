@@ -16,8 +16,9 @@ use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
 use hollowcast::internal::mirror::{Mirror, MirrorStatus, Promotion, promote_with};
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::retention::StoredPolicy;
 use hollowcast::internal::rules;
-use hollowcast::{Dataset, Store};
+use hollowcast::{Dataset, Error, ErrorKind, Store};
 use hollowcast_runtime::discovery::{Discovery, Listing};
 use serde_json::json;
 
@@ -25,6 +26,7 @@ use crate::arguments::{Common, DatasetUrl, parse_option, positive_time};
 use crate::describe::mirrors::warn_if_stopped;
 use crate::describe::notes;
 use crate::output::{message, print, time};
+use crate::session::lost_log;
 use crate::{bus, exit, progress, wording};
 use follow::Follower;
 use output::Output;
@@ -130,7 +132,7 @@ impl MirrorVerb {
                 let copied = deleted::copy_and_note(&mut mirror, &mut note).await?;
                 warn_if_stopped(from).await;
                 output.copied(from.name(), &copied, "")?;
-                ensure_rules_copied(from).await
+                ensure_settings_copied(from).await
             };
             return match &all {
                 Some(all) => {
@@ -220,15 +222,19 @@ impl MirrorVerb {
     }
 }
 
-/// Fails if the stored rules are damaged. A mirror leaves them out so that consumers need not wait, but a backup needs them.
-async fn ensure_rules_copied(from: &Dataset) -> Result<()> {
-    let read = rules::read(from).await;
-    read.map(drop).context("the versions are copied, but the stored rules are not")
+/// Fails if the stored rules or the retention policy are damaged. A mirror leaves them out so that consumers need not
+/// wait, but a backup needs them.
+async fn ensure_settings_copied(from: &Dataset) -> Result<()> {
+    rules::read(from).await.context("the versions are copied, but the stored rules are not")?;
+    StoredPolicy::check(from).await.context("the versions are copied, but the retention policy is not")
 }
 
-/// Lists the datasets of `store`, and fails if it has none.
+/// Lists the datasets of `store`, also those that have lost their log, and fails if it has none.
 async fn list(store: &Store) -> Result<Listing> {
-    let listing = Discovery::new(store.clone(), None).search(|_| false).await?;
+    let mut listing = Discovery::new(store.clone(), None).search(|_| false).await?;
+    for folder in std::mem::take(&mut listing.without_log) {
+        listing.unreadable.extend(lost_log(&folder).await.map(|error| (folder, error)));
+    }
     if listing.candidates().next().is_none() {
         return Err(exit::NotFound(format!("{} has no datasets; check the URL", store.url())).into());
     }
@@ -243,7 +249,14 @@ async fn for_each(
 ) -> Result<u8> {
     let total = listing.candidates().count();
     let (job, mut failed) = (&job, BTreeMap::new());
-    let jobs = listing.candidates().map(|each| async move { (each, job(each, &output.of(each)).await) });
+    let jobs = listing.candidates().map(|each| async move {
+        let lost = listing.unreadable.iter().find(|(folder, _)| folder.name() == each.name());
+        let result = match lost.filter(|(_, error)| error.kind() == ErrorKind::Corrupt) {
+            Some((_, error)) => Err(Error::new(error.kind(), error.to_string()).into()),
+            None => job(each, &output.of(each)).await,
+        };
+        (each, result)
+    });
     let mut results = stream::iter(jobs).buffer_unordered(CONCURRENT_DATASETS).enumerate();
     progress::steps("datasets", 0, total);
     while let Some((number, (dataset, result))) = results.next().await {

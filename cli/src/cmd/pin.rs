@@ -16,7 +16,7 @@ use crate::describe::holds::{DEFAULT_RING, author_of};
 use crate::describe::rollouts::{holding_rollout, rollout_json, situation};
 use crate::describe::{advise, notes};
 use crate::exit;
-use crate::output::{message, print, print_json};
+use crate::output::{message, print, print_json, with_dataset};
 use crate::session::{explained, operator};
 
 /// Hold all consumers, or one ring, at a version
@@ -54,10 +54,12 @@ pub(crate) struct Pin {
 /// End a pin, an abort or a review, so that consumers follow the newest version again
 ///
 /// VERSION is the version that you have found good. It must not be older than the version that was the newest when the
-/// hold began. After `publish --hold-back`, it must be the newest.
+/// hold began, or than the one after a rollback. It must be the newest after `publish --hold-back`, and if the newest
+/// version has the records of an earlier one again.
 ///
 /// You can omit it only if no withdrawn data can be released: the newest version has the records that consumers serve,
-/// the pin froze the newest version, a single version waits for its review, or a ring only rejoins the others.
+/// the pin froze the newest version without another hold or a rollback, a single version waits for its review, or a ring
+/// only rejoins the others.
 ///
 /// Under a policy, this begins a rollout, unless --now is passed. A single ring then joins the other consumers.
 #[derive(Args, Debug)]
@@ -98,14 +100,11 @@ impl Pin {
                 _ => String::new(),
             };
             let option = match ring {
-                DEFAULT_RING if target.manifest == decided.entry.latest => String::new(),
-                DEFAULT_RING => " URL VERSION".to_owned(),
+                DEFAULT_RING => String::new(),
                 _ => format!(" --ring {ring}"),
             };
-            format!(
-                "pinned at version {}{already}; `hollowcast unpin{option}` releases it\n",
-                target.version()
-            )
+            let unpin = with_dataset(format!("`hollowcast unpin URL VERSION{option}`"));
+            format!("pinned at version {}{already}; {unpin} releases it\n", target.version())
         })?;
         Ok(check_consumers(&dataset, &decided.entry, ring).await)
     }

@@ -1,12 +1,16 @@
 //! `retain` deletes old versions.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use clap::Args;
 use hollowcast::identity::user_and_host;
+use hollowcast::internal::loader::Chain;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::retention::RetentionChoice;
+use hollowcast::internal::retention::{RetentionChoice, StoredPolicy};
 use hollowcast::retention::{Retention, RetentionPolicy, RetentionReport};
 use hollowcast::{Dataset, Error, ErrorKind, Version};
+use hollowcast_runtime::status::period_text;
 use serde_json::{Value, json};
 
 use super::snapshot::snapshot_builder;
@@ -37,10 +41,10 @@ pub(crate) struct Retain {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Number of versions to keep; they are counted back from the target of consumers [default: 64, or as remembered]
+    /// Number of versions to keep; they are counted back from the target of consumers [default: 64, or more if remembered]
     #[arg(long, value_name = "VERSIONS", value_parser = clap::value_parser!(u64).range(1..))]
     keep: Option<u64>,
-    /// Retention period; it is counted from when a version is superseded [default: 7days, or as remembered]
+    /// Retention period; it is counted from when consumers have left a version [default: 7days, or more if remembered]
     #[arg(long, value_name = "TIME")]
     max_age: Option<humantime::Duration>,
     /// Print the objects without deleting them
@@ -59,6 +63,7 @@ impl Retain {
         let dataset = self.dataset.open(common)?;
         let mut retention =
             Retention::with_choice(&dataset, user_and_host(), choice).message(&self.message)?;
+        let remembered = Box::pin(remembered_period(&dataset)).await;
         let mut retained =
             if self.dry_run { retention.plan().await? } else { retention.run(&*bars()).await? };
         let (erases, newest) = (choice.is_erasure(), retained.latest);
@@ -79,6 +84,7 @@ impl Retain {
         }
         if !erases {
             explain(&retained, &Box::pin(retention.policy()).await?);
+            self.tell_period(remembered);
         } else if self.dry_run && retained.oldest < newest && retained.target == newest {
             message(format_args!(
                 "without --dry-run, version {} gets a snapshot, and all older versions are deleted too",
@@ -94,6 +100,16 @@ impl Retain {
             return Err(kept_by_hold(retained.target, newest).into());
         }
         Ok(exit::DONE)
+    }
+
+    /// Says which period the dataset remembers, and which one it has replaced.
+    fn tell_period(&self, before: Option<Duration>) {
+        let Some(period) = self.max_age.map(Into::into).or(before) else { return };
+        let verb = if self.dry_run && before != Some(period) { "would remember" } else { "remembers" };
+        let replaced = before.filter(|before| *before != period);
+        let replaced =
+            replaced.map(|before| format!(" instead of {}", period_text(before))).unwrap_or_default();
+        message(format_args!("the dataset {verb} a retention period of {}{replaced}", period_text(period)));
     }
 
     fn json(&self, retained: &RetentionReport) -> Value {
@@ -128,6 +144,12 @@ impl Retain {
     }
 }
 
+/// Returns the period that the dataset remembers. If it cannot be read, the run itself reports that.
+async fn remembered_period(dataset: &Dataset) -> Option<Duration> {
+    let id = Chain::open(dataset).await.ok()?.entry().dataset;
+    StoredPolicy::read(dataset, id).await.ok()??.max_age
+}
+
 /// Prints the reasons why more versions are kept than --keep says.
 fn explain(retained: &RetentionReport, policy: &RetentionPolicy) {
     let RetentionReport { oldest, wanted, by_number, target, latest, .. } = *retained;
@@ -141,8 +163,8 @@ fn explain(retained: &RetentionReport, policy: &RetentionPolicy) {
     }
     if wanted < by_number {
         message(format_args!(
-            "versions from {wanted} on are kept because they were the newest within {}; --max-age 0s keeps by number alone",
-            humantime::format_duration(policy.max_age)
+            "versions from {wanted} on are kept because they were current within {}; --max-age sets that period for later runs too",
+            period_text(policy.max_age)
         ));
     }
     if oldest < wanted {

@@ -86,6 +86,8 @@ impl Rollback {
         // Consumers recognise a rollback by its new version.
         if receipt.before.latest == receipt.after.latest {
             notes::of_pace(&receipt.after).into_iter().for_each(message);
+        } else if receipt.after.target(DEFAULT_RING).hold.is_none() {
+            message("if the next version is a complete file, it waits for `hollowcast unpin URL VERSION`");
         }
         Ok(check_consumers(&dataset, &receipt.after, DEFAULT_RING).await)
     }

@@ -12,7 +12,7 @@ use hollowcast::fleet::Fleet;
 use hollowcast::internal::log::LogEntry;
 use hollowcast::internal::prelude::*;
 use hollowcast::store::RetryOptions;
-use hollowcast_runtime::status::{Consumers, Diagnosis, Severity, age_text};
+use hollowcast_runtime::status::{Consumers, Diagnosis, Severity, age_text, period_text};
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout_at};
 
@@ -21,6 +21,7 @@ use crate::describe::authors::author_text;
 use crate::describe::holds::{DEFAULT_RING, reason_text, rings_json};
 use crate::exit;
 use crate::output::{counted, print, print_json, redacted, time};
+use crate::session::lost_log;
 use crate::wording::dataset_arguments;
 
 /// How long a failing request is repeated.
@@ -98,7 +99,7 @@ impl Status {
         let examine = async |folder: Dataset| {
             let dataset = with_retries(folder);
             let found = match dataset.exists().await {
-                Ok(false) => return None,
+                Ok(false) => Err(lost_log(&dataset).await?.into()),
                 Ok(true) => Box::pin(self.examine(&dataset, dataset.to_string(), common)).await,
                 Err(error) => Err(hollowcast::Error::from(error).into()),
             };
@@ -224,6 +225,7 @@ fn status_text(found: &Diagnosis) -> String {
         ("mirror", found.mirror.clone()),
         ("rings", found.entry.as_ref().filter(|entry| entry.latest.is_some()).map(rings_text)),
         ("consumers", found.consumers.as_ref().map(consumers_text).filter(|text| !text.is_empty())),
+        ("retention", found.retention_period.map(|period| format!("remembers {}", period_text(period)))),
     ];
     let mut lines: Vec<_> = facts
         .into_iter()
@@ -231,7 +233,9 @@ fn status_text(found: &Diagnosis) -> String {
         .collect();
     lines.extend((!lines.is_empty()).then(String::new));
     for finding in found.findings.iter().take(FINDINGS) {
-        lines.push(format!("{}: {}", finding.kind, shortened(&finding.message)));
+        let message =
+            shortened(&finding.message).replace("`unpin URL ", &format!("`hollowcast unpin {} ", found.url));
+        lines.push(format!("{}: {message}", finding.kind));
         lines.push(format!("  next: {}", finding.next));
     }
     match found.findings.len() {
@@ -320,6 +324,7 @@ fn status_json(found: &Diagnosis, url: &str) -> Value {
         "mirror": found.mirror.as_ref().map(|text| json!({"message": text})),
         "rings": found.entry.as_ref().map(rings_json),
         "consumers": consumers,
+        "retention": found.retention_period.map(|period| json!({"max_age_seconds": period.as_secs()})),
         "findings": found.findings,
         "notes": found.notes,
         "unchecked": found.unchecked,

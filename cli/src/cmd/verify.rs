@@ -4,6 +4,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::internal::loader::VersionName;
 use hollowcast::internal::mirror::MirrorStatus;
+use hollowcast::internal::retention::StoredPolicy;
 use hollowcast::signing::Signed;
 use hollowcast::tools::VerifyOptions;
 use hollowcast::{Dataset, Version};
@@ -20,7 +21,7 @@ use crate::session::optional_version_of;
 
 /// Check the integrity of all objects of a dataset
 ///
-/// Checks checksums and structure, the stored rules, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
+/// Checks checksums and structure, the stored rules, the remembered retention, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
 /// missing. With a trust file, it also checks signatures and digests, tells how old the newest signature is, and notes if a key
 /// that the file does not list published a current version.
 ///
@@ -61,6 +62,7 @@ impl Verify {
             mirror => mirror,
         };
         hollowcast::internal::rules::read(&dataset).await?;
+        StoredPolicy::check(&dataset).await?;
         let signed = hollowcast::signing::newest(&dataset).await?;
         let unlisted = hollowcast::internal::signing::unlisted_publishers(&dataset).await?;
         if common.json {

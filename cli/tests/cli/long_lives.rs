@@ -198,7 +198,7 @@ mod busy {
             producer.cycle_with(options, |_| Ok(())).await.unwrap();
         }
         producer.stop().await;
-        sandbox.publish("items.csv", "id,n\n1,1\n", &["--type=Item", "--key=id"]).succeeds();
+        sandbox.publish("items.csv", "id,n\n1,1\n", &["--type=Item", "--key=id", "--new-type"]).succeeds();
         assert_eq!(sandbox.versions()[0], 101);
         let configuration =
             "dataset = 'data/airports'\nsource.files = ['items.csv']\nhttp.listen = '127.0.0.1:0'";
@@ -211,7 +211,7 @@ mod busy {
         assert!(is_unset());
         sandbox.run("retain", &["--max-age=90d"]).succeeds();
         assert!(!is_unset());
-        assert!(sandbox.run("retain", &[]).succeeds().stderr.contains("the newest within 2months"));
+        assert!(sandbox.run("retain", &[]).succeeds().stderr.contains("current within 90d"));
         assert_eq!(sandbox.versions().last(), Some(&1));
     }
 

@@ -137,14 +137,32 @@ fn retain_explains_why_it_keeps_more_versions() {
     let retained = sandbox.run("retain", &["--keep", "1", "--max-age", "1ms"]).succeeds();
     assert_eq!(retained.stdout, "versions 1 to 2 are kept; nothing to delete\n");
     let why = "versions from 1 on are kept because version 2 is built on the snapshot of version 1\n";
-    assert_eq!(retained.stderr, why);
-    assert_eq!(sandbox.run("retain", &[]).stderr, "");
-    let young = "versions from 1 on are kept because they were the newest within 7days; --max-age 0s keeps by number alone\n";
-    assert_eq!(sandbox.run("retain", &["--keep", "1"]).stderr, young);
+    let period = "the dataset remembers a retention period of 1ms\n";
+    assert_eq!(retained.stderr, [why, period].concat());
+    assert_eq!(sandbox.run("retain", &[]).stderr, period);
+    let young = "versions from 1 on are kept because they were current within 7d; --max-age sets that period for later runs too\n";
+    assert_eq!(sandbox.run("retain", &["--keep", "1"]).stderr, [young, period].concat());
     sandbox.run("pin", &["1"]).succeeds();
     let held = "--keep counts back from version 1, at which consumers are held, or to which a rollout may return; see `hollowcast rollout status`\n";
-    assert_eq!(sandbox.run("retain", &["--keep", "1"]).stderr, held);
-    assert_eq!(sandbox.run("retain", &["--keep", "2"]).stderr, "");
+    assert_eq!(sandbox.run("retain", &["--keep", "1"]).stderr, [held, period].concat());
+    assert_eq!(sandbox.run("retain", &["--keep", "2"]).stderr, period);
+}
+
+#[test]
+fn the_remembered_period_is_shown_and_its_damage_fails_a_backup_semantics_14() {
+    let sandbox = two_versions();
+    sandbox.run("retain", &["--max-age=90d"]).succeeds();
+    assert!(sandbox.run("status", &[]).stdout.contains("retention  remembers 90d\n"));
+    assert_eq!(sandbox.run("status", &["--json"]).json()["retention"]["max_age_seconds"], 7_776_000);
+    sandbox.run("retain", &["--max-age=0s"]).fails(0, &["remembers a retention period of 0s instead of 90d"]);
+
+    let (policy, backup) =
+        (sandbox.dataset().join("retention/policy"), sandbox.folder().join("backup/airports"));
+    std::fs::remove_file(&policy).unwrap();
+    std::fs::write(&policy, "damaged").unwrap();
+    for (verb, rest) in [("verify", &[][..]), ("mirror", &[backup.to_str().unwrap()])] {
+        sandbox.run(verb, rest).fails(7, &["retention/policy is damaged"]);
+    }
 }
 
 #[test]

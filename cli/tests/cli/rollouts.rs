@@ -77,7 +77,8 @@ fn publish_tells_when_its_plan_is_not_followed() {
         sandbox.run("rollout start", &[]).succeeds();
     }
     sandbox.run("rollout back", &[]).succeeds();
-    publish(&sandbox, 4, &[]).fails(13, &["later versions wait until a person releases one", "unpin URL 4"]);
+    publish(&sandbox, 4, &[])
+        .fails(13, &["later versions wait until a person releases one", &sandbox.pasteable("unpin URL 4")]);
     sandbox.run("get", &["a"]).fails(0, &["version 3 was aborted", "reading version 1"]);
     sandbox.run("retain", &["--keep", "1", "--max-age", "1ms"]).fails(0, &["counts back from version 1"]);
     sandbox.run("set", &["a", "value=5", "--now"]).fails(13, &["--now ends no hold"]);

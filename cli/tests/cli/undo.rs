@@ -87,7 +87,7 @@ fn a_finished_rollout_clears_a_take_back() {
     let sandbox = with_first_version();
     publish(&sandbox, 2, PLAN);
     sandbox.run("rollout back", &[]).succeeds();
-    sandbox.run("unpin", &[]).fails(5, &["consumers stay at version 1", "unpin URL 2"]);
+    sandbox.run("unpin", &[]).fails(5, &["consumers stay at version 1", &sandbox.pasteable("unpin URL 2")]);
     sandbox.run("rollout start", &[]).fails(0, &[WARNING]);
     assert_eq!(marked(&sandbox, "taken_back"), [2]);
     // The entry that finishes the rollout of version 2 begins that of version 3.
@@ -268,7 +268,7 @@ mod beside_produce {
             let refused = sandbox.run("rollback", &["previous"]);
             refused.fails(5, &[&format!("{} 1`", sandbox.dataset().display()), "hollowcast pin "]);
             let edit = sandbox.run("set", &["tea", "price=3"]);
-            edit.fails(5, &["producer service", "hollowcast pin URL previous"]);
+            edit.fails(5, &["producer service", &sandbox.pasteable("hollowcast pin URL previous")]);
             assert!(
                 !refused.stderr.contains("--take-over") && !edit.stderr.contains("--take-over"),
                 "{edit:?}"

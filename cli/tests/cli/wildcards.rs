@@ -47,6 +47,18 @@ fn two_datasets() -> Sandbox {
     sandbox
 }
 
+#[test]
+fn a_dataset_that_has_lost_its_log_is_not_passed_over() {
+    let sandbox = two_datasets();
+    rename(&sandbox, "data/old/log", "lost");
+    fs::create_dir_all(sandbox.folder().join("data/notes/fleet")).unwrap();
+    run(&sandbox, "mirror data/* backup/*")
+        .fails(7, &["has versions but no log", "1 of 2 datasets failed: old"]);
+    assert_eq!(price(&sandbox, "backup/prices"), 2);
+    let status = run(&sandbox, "status data/*");
+    assert!(status.code == 11 && status.stdout.contains("has versions but no log"), "{status:?}");
+}
+
 fn serve(sandbox: &Sandbox, arguments: &str) -> Service {
     serve_retiring_after("400ms", sandbox, arguments)
 }

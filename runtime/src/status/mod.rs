@@ -29,13 +29,13 @@ pub use consumers::{Consumers, Delayed, predates_pin};
 pub use finding::{Finding, Note, Severity, Unchecked};
 pub use holds::CONTROLLER_NOTICE;
 pub use mirror::is_stale;
-pub use retention::backlog_text;
+pub use retention::{backlog_text, period_text};
 
 /// The state of a dataset, and what holds its versions back.
 #[derive(Debug, Default)]
 pub struct Diagnosis {
     /// The dataset as it is written in a command.
-    url: String,
+    pub url: String,
     /// How the runs of `publish` have ended; `None` if this store cannot tell.
     outcome: Option<PublishOutcome>,
     /// The tail of the log; `None` if it is damaged or not trusted.
@@ -46,6 +46,8 @@ pub struct Diagnosis {
     /// The age of the mirror, if the dataset is one.
     pub mirror: Option<String>,
     pub consumers: Option<Consumers>,
+    /// The period that the dataset remembers.
+    pub retention_period: Option<Duration>,
     /// The worst first.
     pub findings: Vec<Finding>,
     pub notes: Vec<Note>,

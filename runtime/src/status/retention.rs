@@ -1,7 +1,9 @@
 //! Notes on the history: pins that keep retention from working, and versions that nobody deletes.
 
+use std::time::Duration;
+
 use hollowcast::internal::log::LogEntry;
-use hollowcast::internal::retention::{Backlog, awaits_period};
+use hollowcast::internal::retention::{Backlog, StoredPolicy};
 use hollowcast::{Dataset, ErrorKind, Result, RetentionPolicy};
 use hollowcast_records::internal::describe::holds::{DEFAULT_RING, held_elsewhere, reason_text};
 
@@ -17,6 +19,15 @@ pub fn backlog_text(backlog: Backlog) -> String {
          `hollowcast retain`, with --max-age if you need a longer history",
         backlog.deletable, backlog.stored
     )
+}
+
+/// Writes a retention period as people state it: whole days are `90d`, and not months with a remainder.
+pub fn period_text(period: Duration) -> String {
+    const DAY_MS: u128 = 24 * 60 * 60 * 1000;
+    match period.as_millis() {
+        length @ 1.. if length.is_multiple_of(DAY_MS) => format!("{}d", length / DAY_MS),
+        _ => humantime::format_duration(period).to_string(),
+    }
 }
 
 impl Diagnosis {
@@ -44,9 +55,13 @@ impl Diagnosis {
     }
 
     pub(super) async fn check_history(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
-        let waits = match awaits_period(dataset, entry).await {
+        let waits = match StoredPolicy::read(dataset, entry.dataset).await {
             Err(error) if error.kind() == ErrorKind::Corrupt => Some(error.to_string()),
-            waits => waits?.then(|| NO_PERIOD.to_owned()),
+            stored => {
+                let stored = stored?.unwrap_or_default();
+                self.retention_period = stored.max_age;
+                stored.awaits_period.then(|| NO_PERIOD.to_owned())
+            }
         };
         if let Some(text) = waits {
             self.add("retention_unset", Severity::Problem, text, self.command("retain --dry-run"));

@@ -7,7 +7,7 @@ use hollowcast::identifiers::Attempt;
 use hollowcast::internal::loader::{Chain, VersionPages};
 use hollowcast::internal::mirror::Mirror;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::retention::{Backlog, RetentionChoice, awaits_period};
+use hollowcast::internal::retention::{Backlog, RetentionChoice, StoredPolicy};
 use hollowcast::internal::store::ObjectName;
 use hollowcast::producer::{CycleOptions, Producer};
 use hollowcast::{ErrorKind, Retention, RetentionPolicy, Store, Version};
@@ -17,6 +17,7 @@ use tokio::time::sleep;
 use super::fixture::{Fixture, grow};
 use super::store::Answer;
 use crate::support::cities::{add, breaking_schema, schema};
+use crate::support::releases::release_newest;
 use crate::support::{newest_entry, published};
 
 const HOUR: Duration = Duration::from_secs(3600);
@@ -171,7 +172,8 @@ mod busy {
         let fixture = Fixture::new();
         Box::pin(old_and_young(&fixture)).await;
         let waits = async || {
-            awaits_period(&fixture.dataset(), &newest_entry(&fixture.dataset()).await).await.unwrap()
+            let id = newest_entry(&fixture.dataset()).await.dataset;
+            StoredPolicy::read(&fixture.dataset(), id).await.unwrap().unwrap().awaits_period
         };
         for _ in 0..2 {
             let error = run_service(&fixture, RetentionChoice::default()).await.unwrap_err();
@@ -192,6 +194,23 @@ mod busy {
         assert!((90..=100).contains(&run_service(&fixture, few).await.unwrap()));
         let limited = RetentionChoice { default_limit: 50, ..few };
         assert!((140..=152).contains(&run_service(&fixture, limited).await.unwrap()));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_period_of_a_pinned_version_begins_when_consumers_leave_it_semantics_14() {
+        let fixture = Fixture::new();
+        let mut producer = fixture.producer_builder(schema()).snapshot_every(1).start().await.unwrap();
+        grow(&mut producer, 4).await;
+        fixture.operator().pin("", Version(3), "").await.unwrap();
+        grow(&mut producer, 6).await;
+        producer.stop().await;
+        sleep(30 * DAY).await;
+        release_newest(&mut fixture.operator()).await;
+        for (pause, oldest) in [(HOUR, 3), (6 * DAY, 3), (DAY, 10)] {
+            sleep(pause).await;
+            let policy = RetentionPolicy { versions: 1, max_age: 7 * DAY };
+            assert_eq!(fixture.retention_by(policy).run(&()).await.unwrap().oldest, Version(oldest));
+        }
     }
 
     #[tokio::test(start_paused = true)]

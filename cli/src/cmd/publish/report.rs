@@ -114,7 +114,7 @@ pub(super) fn report_lost_fields(error: &anyhow::Error) -> Result<()> {
     print_json(&json!({"outcome": "refused", "code": LOST_FIELDS, "findings": [finding]}))
 }
 
-/// Prints the result of a dry run. Returns the exit status that the publication would have.
+/// Prints the result of a dry run. Returns the exit status of a refusal if the publication would be refused.
 pub(in crate::cmd) fn report_dry_run(dry_run: &DryRun, as_json: bool) -> Result<u8> {
     let DryRun { before, after, findings, .. } = dry_run;
     let (differences, version) = (Difference::between(before, after)?, after.version());

@@ -47,9 +47,6 @@ enum Action {
     Halt(steer::Reasoned),
     /// Abort the rollout: return all rings to the previous version. This also works right after a rollout has finished
     ///
-    /// The next version begins a new rollout, and may contain the same bad data. Use `pin` to hold consumers until you
-    /// have corrected the source.
-    ///
     /// All later versions then wait, until `unpin URL VERSION` or `rollout start` releases one.
     #[command(after_help = "Examples:
   hollowcast rollout back ./data/airports --message 'wrong runways'")]

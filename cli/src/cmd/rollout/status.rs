@@ -19,7 +19,7 @@ use crate::describe::holds::{DEFAULT_RING, author_of, rings_json};
 use crate::describe::mirrors::warn_if_stopped;
 use crate::describe::rollouts::{outlook, plan_json, plan_text, rollout_json, situation};
 use crate::exit;
-use crate::output::{print, print_json, time};
+use crate::output::{counted, print, print_json, time};
 
 /// Show the version of each ring, and what the rollout is waiting for
 ///
@@ -100,7 +100,7 @@ fn facts(entry: &LogEntry) -> Vec<(String, String)> {
         ));
     }
     if let held @ 1.. = entry.held_versions() {
-        facts.push(("held versions".to_owned(), held.to_string()));
+        facts.push(("kept by holds".to_owned(), counted(held, "version", "versions")));
     }
     facts
 }

@@ -37,7 +37,8 @@ pub(super) struct Policy {
 
 /// Begin a rollout of the newest version; use it after `publish --hold-back`, or after an aborted rollout
 ///
-/// Without --plan, it follows the policy, or else the plan of the last rollout.
+/// This declares the newest version good, so check it with `diff` first. Without --plan, it follows the policy, or
+/// else the plan of the last rollout.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast rollout start ./data/airports

@@ -77,6 +77,11 @@ impl Sandbox {
         self.command(verb).args(rest).run_to_end().into()
     }
 
+    /// Replaces `URL` in a command by the path of the dataset.
+    pub(crate) fn pasteable(&self, command: &str) -> String {
+        command.replace("URL", self.dataset().to_str().unwrap())
+    }
+
     pub(crate) fn run_with_input(&self, verb: &str, rest: &[&str], input: impl Into<Vec<u8>>) -> RunResult {
         let mut command = assert_cmd::Command::from_std(self.command(verb));
         command.args(rest).write_stdin(input).timeout(LONGEST_RUN).output().unwrap().into()

@@ -23,15 +23,19 @@ fn an_abort_holds_all_later_versions_semantics_21() {
     publish(&sandbox, 666, PLAN);
     serves(&sandbox, 1);
     sandbox.run("rollout back", &[]).succeeds();
-    nightly(&sandbox, 666, &[]).fails(WITHHELD, &["diff URL 1 2", "unpin URL 2"]);
+    nightly(&sandbox, 666, &[])
+        .fails(WITHHELD, &[&sandbox.pasteable("diff URL 1 2"), &sandbox.pasteable("unpin URL 2")]);
     for (price, options) in [(667, &[][..]), (668, PLAN), (669, &["--now"])] {
         nightly(&sandbox, price, options).fails(WITHHELD, &["consumers do not get it"]);
     }
-    sandbox.run("set", &["tea", "price=2"]).fails(WITHHELD, &["unpin URL 6"]);
+    sandbox.run("set", &["tea", "price=2"]).fails(WITHHELD, &[&sandbox.pasteable("unpin URL 6")]);
     serves(&sandbox, 1);
     assert_eq!(sandbox.run("get", &["tea", "--version=latest"]).succeeds().json()["price"], 2);
     let status = sandbox.run("status", &[]).stdout;
-    assert!(status.contains("version 6 waits") && status.contains("unpin URL 6"), "{status}");
+    assert!(
+        status.contains("version 6 waits") && status.contains(&sandbox.pasteable("unpin URL 6")),
+        "{status}"
+    );
     assert!(status.contains(&format!("diff {} 1 6", sandbox.dataset().display())), "{status}");
     sandbox.run("unpin", &["6"]).succeeds();
     serves(&sandbox, 2);
@@ -43,9 +47,10 @@ fn a_rollback_holds_complete_records_but_no_change_semantics_21() {
     publish(&sandbox, 2, &[]);
     publish(&sandbox, 666, &[]);
     sandbox.run("rollback", &["2"]).succeeds();
-    nightly(&sandbox, 666, &["--now"]).fails(WITHHELD, &["rollback to version 2", "unpin URL 5"]);
+    nightly(&sandbox, 666, &["--now"])
+        .fails(WITHHELD, &["rollback to version 2", &sandbox.pasteable("unpin URL 5")]);
     sandbox.run("unpin", &[]).fails(5, &["nobody has declared version 5 good"]);
-    nightly(&sandbox, 667, &[]).fails(WITHHELD, &["unpin URL 6"]);
+    nightly(&sandbox, 667, &[]).fails(WITHHELD, &[&sandbox.pasteable("unpin URL 6")]);
     serves(&sandbox, 2);
     sandbox.run("rollback", &["1"]).succeeds();
     serves(&sandbox, 1);
@@ -66,7 +71,10 @@ fn a_bare_unpin_releases_nothing_that_was_withdrawn_semantics_21() {
     publish(&sandbox, 667, &[]);
     let before = log(&sandbox);
     for rest in [&[][..], &["--now"], PLAN, &["--ring=lab"], &["2"]] {
-        sandbox.run("unpin", rest).fails(5, &["at version 2", "diff URL 2 4", "unpin URL 4"]);
+        sandbox.run("unpin", rest).fails(
+            5,
+            &["at version 2", &sandbox.pasteable("diff URL 2 4"), &sandbox.pasteable("unpin URL 4")],
+        );
     }
     assert_eq!(log(&sandbox), before);
     publish(&sandbox, 2, &[]);
@@ -86,7 +94,7 @@ fn a_review_ends_only_with_the_newest_version_semantics_21() {
     publish(&sandbox, 3, PLAN);
     serves(&sandbox, 1);
     for rest in [&[][..], &["2"]] {
-        sandbox.run("unpin", rest).fails(5, &["unpin URL 3"]);
+        sandbox.run("unpin", rest).fails(5, &[&sandbox.pasteable("unpin URL 3")]);
     }
     sandbox.run("unpin", &["3"]).succeeds();
     serves(&sandbox, 3);
@@ -100,4 +108,62 @@ fn limits_on_change_compare_with_what_consumers_have_after_an_abort() {
     sandbox.run("rollout back", &[]).succeeds();
     nightly(&sandbox, 2, &[limit]).fails(3, &["against the pinned version 1"]);
     nightly(&sandbox, 1, &[limit]).fails(WITHHELD, &["version 3 is published"]);
+}
+
+/// Version 2 is bad, and consumers have it.
+fn with_bad_version() -> Sandbox {
+    let sandbox = with_first_version();
+    publish(&sandbox, 666, &[]);
+    sandbox
+}
+
+#[test]
+fn naming_the_fix_does_not_release_a_repetition_of_the_bad_version_semantics_21() {
+    let sandbox = with_bad_version();
+    sandbox.run("pin", &["1"]).succeeds();
+    publish(&sandbox, 2, &[]);
+    publish(&sandbox, 666, &[]);
+    sandbox.run("unpin", &["3"]).fails(5, &["version 4 has the records of version 2 again"]);
+    publish(&sandbox, 3, &[]);
+    sandbox.run("unpin", &["3"]).succeeds();
+    serves(&sandbox, 3);
+}
+
+#[test]
+fn naming_a_rollback_does_not_release_the_version_after_it_semantics_21() {
+    let sandbox = with_bad_version();
+    sandbox.run("pin", &["1"]).succeeds();
+    sandbox.run("rollback", &["1"]).succeeds();
+    publish(&sandbox, 667, &[]);
+    sandbox.run("set", &["tea", "price=2"]).succeeds();
+    sandbox.run("unpin", &["3"]).fails(5, &["version 4 follows a rollback"]);
+    sandbox.run("unpin", &["4"]).succeeds();
+    serves(&sandbox, 2);
+}
+
+#[test]
+fn a_freeze_that_involves_a_withdrawal_ends_only_with_a_version_semantics_21() {
+    let after_rollback = &[("rollback", "1"), ("pin", "3")][..];
+    let after_pin = &[("pin", "1"), ("delete", "tea"), ("pin", "3"), ("snapshot", "--json")];
+    let before_rollback = &[("pin", "2"), ("rollback", "1")];
+    for steps in [after_rollback, after_pin, before_rollback] {
+        let sandbox = with_bad_version();
+        for (verb, argument) in steps {
+            sandbox.run(verb, &[argument]).succeeds();
+        }
+        publish(&sandbox, 667, &[]);
+        sandbox.run("unpin", &[]).fails(5, &["nobody has declared version 4 good"]);
+    }
+}
+
+#[test]
+fn a_rollback_and_a_dry_run_announce_the_hold() {
+    let sandbox = with_bad_version();
+    let unpin = sandbox.pasteable("`hollowcast unpin URL VERSION`");
+    sandbox.run("rollout back", &[]).fails(5, &[&sandbox.pasteable("`hollowcast pin URL previous`")]);
+    sandbox.run("rollback", &["1"]).fails(0, &["a complete file", &unpin]);
+    nightly(&sandbox, 666, &["--dry-run"]).fails(0, &["would wait", &unpin, "rollback to version 1"]);
+    assert_eq!(sandbox.run("set", &["tea", "price=2", "--dry-run"]).succeeds().stderr, "");
+    sandbox.run("pin", &["3"]).succeeds();
+    sandbox.run("set", &["tea", "price=2", "--dry-run"]).fails(0, &["would wait", "pinned by"]);
 }

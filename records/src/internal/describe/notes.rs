@@ -153,6 +153,25 @@ pub fn of_publication(receipt: &Receipt, staging: &Staging) -> Vec<Message> {
     notes.chain(unused(staging, before, after)).chain(withheld(after)).collect()
 }
 
+/// Tells of the hold that the next version would meet. A store that fails now only costs the note.
+pub async fn of_next_version(dataset: &Dataset, is_complete: bool) -> Vec<String> {
+    let Ok(chain) = Chain::open(dataset).await else { return Vec::new() };
+    let (entry, everyone) = (chain.entry(), chain.entry().target(DEFAULT_RING));
+    let hold = match everyone.hold.as_ref().filter(|hold| !hold.reason.is_of_rollout()) {
+        Some(hold) => Some(held_text(everyone, hold)),
+        None if is_complete => {
+            let restored =
+                chain.readable(entry.latest).await.into_values().find_map(|newest| newest.restores);
+            restored.map(|version| format!("complete records follow the rollback to version {version}"))
+        }
+        None => None,
+    };
+    match hold {
+        Some(hold) => vec![format!("the version would wait for `hollowcast unpin URL VERSION`: {hold}")],
+        None => holding_rollout(entry).map(|_| situation(entry)).into_iter().chain(outlook(entry)).collect(),
+    }
+}
+
 /// Warns that an urgent release does not reach paced consumers at once. The log does not record the urgency.
 #[must_use]
 pub fn of_pace(entry: &LogEntry) -> Option<String> {

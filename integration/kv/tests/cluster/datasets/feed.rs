@@ -126,7 +126,7 @@ async fn a_fed_dataset_is_pinned_instead_of_changed_and_waiting_fails_then_seman
     consumer.wait_for(early).await?;
     let file = folder.file("flags.csv", "key,value\na,b\n")?;
     for (verb, arguments, advice) in [
-        ("rollback", &["1", "--take-over"][..], "hollowcast pin URL 1"),
+        ("rollback", &["1", "--take-over"][..], "send consumers back with `hollowcast pin "),
         ("delete", &["checkout"], "hollowcast-kv set"),
         ("publish", &[&file], "hollowcast-kv set"),
     ] {
