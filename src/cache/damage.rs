@@ -53,7 +53,7 @@ impl DueFiles {
 }
 
 impl SegmentStore {
-    /// Selects the files of `segments` that are known to be damaged, whose block sums are newer than their last hash,
+    /// Selects the files of `segments` that are known to be damaged, that a cycle has read without reliable sums,
     /// or whose last hash is about `max_age` old. Returns `None` if there are none. This reads no file.
     pub(crate) fn due_files<'s>(
         &self,
@@ -69,7 +69,7 @@ impl SegmentStore {
             let max_age = max_age * (256 + u32::from(hash.0[0])) / 512;
             let name = SectionName { hash, length: segment.section_bytes().len() as u64 };
             let is_due =
-                file.is_damaged() || file.has_unproven_sums() || now.saturating_sub(hashed_at) >= max_age;
+                file.is_damaged() || file.has_unproven_reads() || now.saturating_sub(hashed_at) >= max_age;
             is_due.then(|| (name, Arc::clone(file)))
         });
         let mut files: Vec<_> = due.collect();
@@ -131,7 +131,7 @@ impl StateDirectory {
         if file.is_damaged() {
             return false;
         }
-        if self.has_hash(name, file) {
+        if file.prove_reads(|| self.has_hash(name, file)) {
             file.note_hashed(name.hash, now);
             return true;
         }

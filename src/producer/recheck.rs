@@ -10,7 +10,7 @@
 //! | before any other cycle | as many hashes as [`RECHECKED_BYTES_PER_SECOND`] allows |
 //! | when it reads the log | the hashes of the files that were not hashed for [`RECHECK_INTERVAL`] |
 //! | after it has compared its records with the old rows | the sums of the [blocks that this has read](crate::state::Table::are_lookups_intact) |
-//! | after encoding | the hashes of the files that have only now got their sums |
+//! | after encoding | the hashes of the files that it has read, if they had no sums before |
 //! | after encoding, if a check has failed or the version has a snapshot | the hashes of all files |
 //! | after an upload | the hashes of the blob's temporary file |
 //!
@@ -68,7 +68,7 @@ impl Producer {
             Ok(prepared) => prepared.is_some_and(|(prepared, _)| prepared.blobs.snapshot.is_some()),
             Err(error) => error.may_come_from_damage(),
         };
-        // This always hashes the files with new sums, and reports the damage that a background snapshot has found.
+        // This always hashes the files with unproven reads, and reports damage that a background snapshot has found.
         let rechecked = self.recheck(if needs_all_files { Duration::ZERO } else { RECHECK_INTERVAL });
         rechecked.map_err(|error| {
             Error::new(ErrorKind::Conflict, format!("{error}; nothing was published, so run the cycle again"))

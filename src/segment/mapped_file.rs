@@ -3,7 +3,7 @@
 use std::fs::{File, Metadata};
 use std::io;
 use std::sync::OnceLock;
-use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
@@ -32,14 +32,16 @@ pub(crate) struct MappedFile {
     is_damaged: AtomicBool,
     /// Only a producer needs them. `None` if the file could not be read.
     block_sums: OnceLock<Option<BlockSums>>,
-    /// Whether the sums were taken after the last hash, so that they may be those of damaged bytes.
-    has_unproven_sums: AtomicBool,
+    /// How many reads were accepted without reliable sums, so that only a later hash can prove them.
+    accepted_reads: AtomicU64,
+    /// How many of those a hash has proven.
+    proven_reads: AtomicU64,
 }
 
 impl MappedFile {
     pub(super) fn new(map: Mmap, file: File) -> Self {
-        let (is_flushed, is_random, is_lent, last_hashed, is_damaged, block_sums, has_unproven_sums) =
-            Default::default();
+        let (is_flushed, is_random, is_lent, last_hashed, is_damaged) = Default::default();
+        let (block_sums, accepted_reads, proven_reads) = Default::default();
         COUNT.fetch_add(1, Relaxed);
         Self {
             map,
@@ -50,7 +52,8 @@ impl MappedFile {
             last_hashed,
             is_damaged,
             block_sums,
-            has_unproven_sums,
+            accepted_reads,
+            proven_reads,
         }
     }
 
@@ -69,7 +72,6 @@ impl MappedFile {
 
     pub(crate) fn note_hashed(&self, hash: ContentHash, now: Duration) {
         self.last_hashed.store(Some((hash, now).into()));
-        self.has_unproven_sums.store(false, Relaxed);
     }
 
     /// Takes the block sums of a file that was written just now.
@@ -79,19 +81,35 @@ impl MappedFile {
 
     /// Tells whether the blocks around `part`, a slice of the mapping, still have their sums.
     ///
-    /// A file that was found in the state directory gets its sums only now, because a short job reads few files. The
-    /// answer then holds only if the file passes its [next hash](MappedFile::has_unproven_sums).
+    /// A file that was found in the state directory has no sums, and a command that publishes once would gain nothing
+    /// from them. So only the second cycle that reads the file takes them. Up to that cycle, the answer holds only if
+    /// the file passes its [next hash](MappedFile::has_unproven_reads).
     pub(super) fn is_part_intact<T>(&self, part: &[T]) -> bool {
+        if self.block_sums.get().is_none() && self.proven_reads.load(Relaxed) == 0 {
+            self.accepted_reads.fetch_add(1, Release);
+            return true;
+        }
         let sums = self.block_sums.get_or_init(|| {
-            self.has_unproven_sums.store(true, Relaxed);
-            self.read_once(BlockSums::of)
+            let sums = self.read_once(BlockSums::of);
+            self.accepted_reads.fetch_add(1, Release);
+            sums
         });
         let start = part.as_ptr().addr() - self.map.as_ptr().addr();
         sums.as_ref().is_some_and(|sums| sums.hold_for(&self.map, start..start + size_of_val(part)))
     }
 
-    pub(crate) fn has_unproven_sums(&self) -> bool {
-        self.has_unproven_sums.load(Relaxed)
+    pub(crate) fn has_unproven_reads(&self) -> bool {
+        self.accepted_reads.load(Relaxed) > self.proven_reads.load(Relaxed)
+    }
+
+    /// Runs `has_hash`. If the file passes, that proves the earlier reads, but none that happens meanwhile.
+    pub(crate) fn prove_reads(&self, has_hash: impl FnOnce() -> bool) -> bool {
+        let reads = self.accepted_reads.load(Acquire);
+        let has_passed = has_hash();
+        if has_passed {
+            self.proven_reads.fetch_max(reads, Relaxed);
+        }
+        has_passed
     }
 
     /// Tells whether the file was found to have lost its hash.

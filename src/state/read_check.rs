@@ -2,7 +2,7 @@
 //! semantics 24).
 //!
 //! A lookup reads a pilot, a row of the base with its values, and perhaps the hashes and a row of the overlay. All else
-//! that it uses is in the memory of the process. A file that gets its sums only here must be hashed
+//! that it uses is in the memory of the process. A file that had no sums before must be hashed
 //! before the answer is trusted.
 
 use rayon::prelude::*;

@@ -303,8 +303,8 @@ async fn damage_running_writer(is_packed: bool) {
         let builder = site.fixture.producer_builder(schema()).memory(site.fixture.mapped());
         site.producer = builder.start().await.unwrap();
         assert_eq!(site.producer.state().table("City").unwrap().rows().any(|row| row.is_packed()), is_packed);
-        // A restarted writer takes the sums of a file when it first reads it, and this cycle reads them all.
-        if number % 4 != 0 {
+        // A restarted writer has the sums of a file after two cycles have read it, and these cycles read them all.
+        for _ in 0..number % 3 {
             let all: Vec<_> = site.cities.iter().map(|(id, name)| (*id, name.as_str())).collect();
             site.producer.incremental(|writer| upsert(writer, &all)).await.unwrap();
         }
