@@ -143,6 +143,8 @@ fn a_required_client_certificate_must_be_asked_for() {
         let mut server = Server::start(&[]).await?;
         let site = Site::on(&server, ITEMS)?;
         let clients = Clients { site: &site, port: server.port() };
+        // With TLS 1.2, a server refuses the key of a client on another curve than its own.
+        shell(&site, "openssl genrsa -out client.key 2048")?;
         shell(&site, "root ca ca; issue server db ca ''; issue client client ca ''")?;
         server.put("ca.crt", &std::fs::read(site.folder().join("ca.crt"))?)?;
         // A server asks for a certificate if it has a file of authorities.
