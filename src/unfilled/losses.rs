@@ -50,11 +50,16 @@ pub fn refused_losses(
     allowed: &AllowMissing,
 ) -> Vec<Loss> {
     let (stored, mut losses) = (&**newest.schema(), Vec::new());
-    if newest.version().is_none() || allowed.any_lacking {
+    if newest.version().is_none() {
         return losses;
     }
     for (type_name, lacking) in next.lacking.0.iter().filter(|(_, lacking)| !lacking.is_empty()) {
         let (mut fields, named) = (fields_of(stored, type_name), allowed.named_fields(stored, type_name));
+        // Beside a new field, a loss may be a rename, which only its name accepts.
+        let is_stored = |next: &StoredField<'_>| fields.iter().any(|field| field.name == next.name);
+        if allowed.any_lacking && fields_of(next.schema, type_name).iter().all(is_stored) {
+            continue;
+        }
         fields.retain(|field| lacking.contains(&field.name) && !named.contains(&field.name));
         if unfilled.get(type_name).is_some() {
             let filled = filled_fields(stored, unfilled);

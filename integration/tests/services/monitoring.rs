@@ -57,7 +57,7 @@ fn alerts_fire_and_resolve_and_the_dashboard_has_data() {
         let targets = [&producer, &standby, &reader].map(Service::address);
         let prometheus = Prometheus::start(&targets, &quick_alerts()?).await?;
 
-        // A check refuses a version that removes more than half of the records.
+        // A check refuses a version that removes most records.
         write(10)?;
         fires(&prometheus, "HollowcastPublishRefused", true).await?;
         write(101)?;

@@ -52,7 +52,7 @@ fn renamed_columns_keys_and_tables_are_followed_if_that_is_allowed() {
              ALTER TABLE notes ADD PRIMARY KEY (id)"
         ))
         .await?;
-        let _producer = site.follow(&["SOURCE_ALLOW_MISSING=true", "SOURCE_WIDEN=true"]).await?;
+        let _producer = site.follow(&["SOURCE_ALLOW_MISSING=sold_at,id,Notes", "SOURCE_WIDEN=true"]).await?;
         site.sql(r#"ALTER TABLE items RENAME sold_at TO "soldAt""#)?;
         site.agrees("Items", "(SELECT *, NULL AS sold_at FROM items) kept").await?;
         site.sql("ALTER TABLE items RENAME id TO number")?;
