@@ -10,6 +10,7 @@ use super::{Producer, Standby};
 use crate::error::Result;
 use crate::format::{Manifest, Tags};
 use crate::identifiers::{DatasetId, Version};
+use crate::loader::VersionLoader;
 use crate::omitted::{Omissions, copy};
 use crate::store::Dataset;
 use crate::unfilled::FieldsByType;
@@ -27,6 +28,8 @@ pub struct Remembered {
     pub is_recovered: bool,
     /// Whether the dataset is signed. The copy is not.
     pub is_signed: bool,
+    /// Before the first version: the columns that an earlier dataset at the same URL omitted.
+    pub former: FieldsByType,
 }
 
 impl Remembered {
@@ -40,6 +43,19 @@ impl Remembered {
     pub fn has_accepted_omission(&self, type_name: &str, column: &str) -> bool {
         // Whoever can write to the store could otherwise have a trusted producer empty a field.
         !(self.is_recovered && self.is_signed) && self.omissions.columns.contains(type_name, column)
+    }
+
+    /// Tells whether some type omits `column`, or did so in an earlier dataset. Such a name is not misspelled.
+    #[must_use]
+    pub fn knows_column(&self, column: &str) -> bool {
+        self.omissions.columns.iter().chain(self.former.iter()).any(|(_, known)| known == column)
+    }
+
+    fn with_former(mut self, loader: &VersionLoader) -> Result<Self> {
+        if self.version.unwrap_or(Version::NONE).is_none() {
+            self.former = former_omissions(loader)?;
+        }
+        Ok(self)
     }
 
     pub(super) async fn at(
@@ -59,6 +75,7 @@ impl Remembered {
             is_recovered: reads_copy && omissions.columns.has_fields(),
             is_signed: dataset.digests().is_some(),
             omissions,
+            former: FieldsByType::default(),
         })
     }
 }
@@ -76,10 +93,12 @@ pub trait StandbyOmissions {
 impl StandbyOmissions for Standby {
     fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>> {
         async move {
-            let Some(tail) = self.log.tail().known() else { return Ok(Remembered::default()) };
+            let Some(tail) = self.log.tail().known() else {
+                return Remembered::default().with_former(&self.loader);
+            };
             let newest = (tail.entry.dataset, tail.entry.latest_version());
             let manifest = self.loaded.as_ref().and_then(|loaded| loaded.manifest.as_deref());
-            Remembered::at(self.log.dataset(), newest, manifest).await
+            Remembered::at(self.log.dataset(), newest, manifest).await?.with_former(&self.loader)
         }
         .boxed()
     }
@@ -139,7 +158,9 @@ impl ProducerOmissions for Producer {
         async move {
             self.refresh().await?;
             let newest = (self.entry.dataset, self.version());
-            Remembered::at(self.log.dataset(), newest, self.newest.manifest.as_deref()).await
+            let remembered =
+                Remembered::at(self.log.dataset(), newest, self.newest.manifest.as_deref()).await?;
+            remembered.with_former(&self.loader)
         }
         .boxed()
     }
@@ -155,6 +176,13 @@ impl Settings {
         let differs = |next: &Omissions| next.needs_version(&omissions_of(newest.manifest.as_deref()));
         newest.reference.is_some() && self.omissions.as_ref().is_some_and(differs)
     }
+}
+
+/// Returns the omitted columns that the state directory has noted for the URL of the dataset.
+pub(super) fn former_omissions(loader: &VersionLoader) -> Result<FieldsByType> {
+    let directory = loader.segments().state_directory();
+    let former = directory.map(|directory| directory.omissions_at(&loader.dataset().identity()));
+    Ok(former.transpose()?.unwrap_or_default())
 }
 
 fn omissions_of(manifest: Option<&Manifest>) -> Omissions {

@@ -296,7 +296,7 @@ impl Input {
                 input.settle_omissions();
                 all.push(input.omissions.clone());
             }
-            unused_inclusions(&types, &remembered.omissions)
+            unused_inclusions(&types, remembered)
                 .into_iter()
                 .for_each(|it| notice(Message::new(it).on_one_line()));
             VersionOmissions { remembered: remembered.clone(), types: all }

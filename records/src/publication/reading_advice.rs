@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hollowcast::advice::{Advice, Message};
+use hollowcast::internal::producer::Remembered;
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, ErrorKind, Result};
@@ -115,10 +116,11 @@ pub(super) fn unused_options(
     types: &[TypeInput],
     options: &InputOptions,
     known: Option<&Schema>,
+    remembered: &Remembered,
 ) -> Result<Vec<Message>> {
     let sources = || types.iter().flat_map(|input| &input.sources);
     let mut notes = Vec::new();
-    for column in missing_omissions(types) {
+    for column in missing_omissions(types).filter(|column| !remembered.knows_column(column)) {
         let problem = format!("the files have no column `{column}` to omit: check its spelling");
         if types.iter().any(|input| known.is_none_or(|known| known.find_type(&input.name).is_none())) {
             return Err(OptionsError(problem).into());

@@ -138,7 +138,9 @@ impl SchemaSearch<'_> {
                 }
             }
         }
-        unused_options(self.types, self.options, known)?.into_iter().for_each(|note| self.tell(note));
+        unused_options(self.types, self.options, known, self.losses.remembered)?
+            .into_iter()
+            .for_each(|note| self.tell(note));
         fill_notes(self.types, known)?.into_iter().for_each(|note| self.tell(note));
         if let Some(ColumnType { column, .. }) = unused {
             let problem = Message::from(Term::ColumnOption)

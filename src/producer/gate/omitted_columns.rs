@@ -3,6 +3,8 @@
 //! A writer of files leaves such columns out while it reads, and says so with `set_omissions`. The records of all other
 //! writers are searched here.
 
+use std::collections::BTreeMap;
+
 use rayon::prelude::*;
 
 use super::{Gate, SourceKind, new_columns, option_for};
@@ -14,6 +16,7 @@ use crate::loader::VersionLoader;
 use crate::omitted::Omissions;
 use crate::omitted::path::ColumnPath;
 use crate::producer::newest::Newest;
+use crate::producer::remembered::former_omissions;
 use crate::producer::{Candidate, Finding, ProducerError, Remembered, Verdict};
 use crate::schema::Schema;
 use crate::state::packed::PackedRow;
@@ -52,8 +55,7 @@ impl Omitted {
                 Box::pin(remembered).await?.omissions.columns
             }
         };
-        let directory = loader.segments().state_directory().filter(|_| newest.reference.is_none());
-        let former = directory.map(|directory| directory.omissions_at(&loader.dataset().identity()));
+        let former = newest.reference.is_none().then(|| former_omissions(loader));
         let former = former.transpose()?.unwrap_or_default().without(&columns);
         Ok(Self { columns, are_left_out: own.is_some(), former })
     }
@@ -127,6 +129,9 @@ impl Gate {
             if findings.len() == known && !omitted.is_empty() {
                 findings.extend(self.new_beside(&omitted, [published, next], name));
             }
+            if findings.len() == known {
+                findings.extend(self.moved_to([published, next], name, |path| is_written(index, path)));
+            }
             let former = former.get(name).into_iter().flatten();
             findings.extend(former.filter_map(|column| self.undecided(next, name, column)));
         }
@@ -146,27 +151,61 @@ impl Gate {
             some_names(omitted),
             some_names(&new)
         );
+        Some(self.doubt(name, &facts, option))
+    }
+
+    /// Refuses new columns that another type omits, if the version does not write that type. It may have been renamed.
+    fn moved_to(
+        &self,
+        [published, next]: [&Schema; 2],
+        name: &str,
+        is_written: impl Fn(&ColumnPath) -> bool,
+    ) -> Vec<Finding> {
+        let Some(included) = &self.caveats.included else { return Vec::new() };
+        let is_left = |other: &str| other != name && self.written_types(next).all(|(_, it)| it != other);
+        let (is_new_type, mut moved) = (published.find_type(name).is_none(), BTreeMap::new());
+        let omitted = self.omitted.columns.iter().chain(self.omitted.former.iter());
+        for (other, column) in omitted.filter(|(other, _)| is_left(other)) {
+            for (path, is_new_field) in paths_of([published, next], name, column) {
+                if (is_new_field || is_new_type && is_written(&path)) && !included.covers(name, path.column())
+                {
+                    moved.insert(path.column().to_owned(), (other, column));
+                }
+            }
+        }
+        let findings = moved.into_iter().map(|(own, (other, column))| {
+            let facts = format!("{other} omits {column}, and the new column {own} may have the same values");
+            self.doubt(name, &facts, option_for(next, name, &own))
+        });
+        findings.collect()
+    }
+
+    /// Asks a person whether the column that `option` names is private.
+    fn doubt(&self, name: &str, facts: &str, option: String) -> Finding {
         let omit = match self.source {
             SourceKind::Files => Message::from(Advice::Omit(option.clone())),
             _ => "remove them from the source".into(),
         };
         let remedy = Message::new("if so, ") + omit + "; otherwise " + Advice::Include(option);
-        Some(Finding::new(escaped(&facts)).of_type(name).advising(remedy))
+        Finding::new(escaped(facts)).of_type(name).advising(remedy)
     }
 
     /// Refuses a first version that would forget an omission of the dataset that was at its URL. The store may just not be mounted.
     fn undecided(&self, next: &Schema, name: &str, column: &str) -> Option<Finding> {
+        let is_absent = paths_of([&Schema::default(), next], name, column).is_empty();
         let is_decided = match &self.caveats.included {
-            Some(included) if included.covers(name, column) => true,
+            // Nobody has seen the values of an absent column, so including it decides nothing.
+            Some(included) if !is_absent => included.covers(name, column),
             Some(_) if self.source == SourceKind::Files => false,
-            _ => paths_of([&Schema::default(), next], name, column).is_empty(),
+            _ => is_absent,
         };
         let option = option_for(next, name, column);
         let facts = format!("the dataset that was at this URL omitted {}, and it is gone", escaped(column));
+        let mut choices = vec![command_line(&Advice::Omit(option.clone()))];
+        choices.extend((!is_absent).then(|| command_line(&Advice::Include(option))));
         let remedy = format!(
-            "check that its store is in place; to begin a new dataset, run `hollowcast publish` with a file, and {}, or {}",
-            command_line(&Advice::Omit(option.clone())),
-            command_line(&Advice::Include(option))
+            "check that its store is in place; to begin a new dataset, run `hollowcast publish` with a file, and {}",
+            choices.join(", or ")
         );
         (!is_decided).then(|| Finding::new(facts).of_type(name).advising(Message::new(remedy).on_one_line()))
     }

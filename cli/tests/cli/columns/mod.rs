@@ -5,6 +5,7 @@ mod gate;
 mod losses;
 mod omissions;
 mod promotion;
+mod protection;
 
 use crate::support::{RunResult, Sandbox};
 

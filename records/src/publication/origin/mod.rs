@@ -89,10 +89,6 @@ impl Records {
                 .extend(origin.remembered.unfilled.get(name).is_none().then(|| name.clone()));
             let included = caveats.included.get_or_insert_with(FieldNames::default);
             included.extend(own.inclusions());
-            // A source that omits the same columns has made the check of its new fields already.
-            if own.columns.iter().all(|column| origin.remembered.omissions.columns.contains(name, column)) {
-                included.extend(pairs.iter().map(|pair| &pair.own.name));
-            }
         }
         let copied = Copied { state: Arc::clone(&origin.state), omitted, has_same_layout, lacking };
         let omissions = Some(VersionOmissions { remembered: remembered.clone(), types });
@@ -136,9 +132,8 @@ impl Origin {
             let is_known = |own: &TypeOmissions| {
                 for_type(given, &own.type_name, &all).is_some_and(|column| {
                     has_column(source, &own.type_name, column).is_some()
-                        || [remembered, &self.remembered]
-                            .iter()
-                            .any(|it| it.omissions.columns.contains(&own.type_name, column))
+                        || remembered.knows_column(column)
+                        || self.remembered.knows_column(column)
                 })
             };
             if !types.iter().any(is_known) {

@@ -1,0 +1,44 @@
+//! A consent covers only what the person has seen, so that the next run is still protected.
+
+use std::fs;
+
+use super::{dataset, promote, records};
+
+const WITH_COST: &str = "id,price,cost\n1,5,3\n";
+
+#[test]
+fn another_type_name_does_not_publish_an_omitted_column() {
+    for way in [&[][..], &["--drop-type=Item"]] {
+        let sandbox = dataset("1.csv", WITH_COST, &["--omit=cost"]);
+        let publish = |more: &[&str]| {
+            sandbox.publish("2.csv", WITH_COST, &[&["--type=Product", "--key=id"], way, more].concat())
+        };
+        publish(&[]).fails(3, &["no type Product"]);
+        assert!(!sandbox.run("status", &[]).stdout.contains("no findings"));
+        publish(&["--new-type"]).fails(3, &["Item omits cost", "--omit ", "--include "]);
+        let consent = if way.is_empty() { "--omit=Product=cost" } else { "--include=cost" };
+        publish(&["--new-type", consent]).succeeds();
+        assert_eq!(sandbox.run("get", &["1", "--type=Product"]).json()["cost"].is_null(), way.is_empty());
+    }
+}
+
+#[test]
+fn the_target_of_a_promotion_decides_about_its_new_columns() {
+    let staging = dataset("1.csv", WITH_COST, &["--omit=cost"]);
+    let production = dataset("1.csv", WITH_COST, &["--omit=cost"]);
+    staging.publish("2.csv", "id,price,unit_cost\n1,5,3\n", &["--include=unit_cost"]).succeeds();
+    promote(&staging, &production, &[]).fails(3, &["same values: unit_cost"]);
+    promote(&staging, &production, &["--include=unit_cost"]).succeeds();
+}
+
+#[test]
+fn an_omission_outlasts_a_vanished_dataset_and_a_file_without_its_column() {
+    let (sandbox, without) = (dataset("1.csv", WITH_COST, &["--omit=cost"]), "id,price\n1,6\n");
+    let first = |option| sandbox.publish("2.csv", without, &["--type=Item", "--key=id", option]);
+    fs::remove_dir_all(sandbox.dataset()).unwrap();
+    first("--include=cost").fails(3, &["was at this URL omitted cost", "--omit cost"]);
+    first("--omit=cost").succeeds();
+    assert_eq!(sandbox.publish("3.csv", "id,price\n1,7\n", &["--omit=cost"]).succeeds().stderr, "");
+    sandbox.publish("4.csv", WITH_COST, &[]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1,'price':5}");
+}
