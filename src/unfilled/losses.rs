@@ -6,7 +6,7 @@ use crate::schema::Schema;
 use crate::state::packed::PackedRow;
 use crate::state::{RowBuffer, State};
 use crate::wire::DynamicStruct;
-use crate::wire::field_values::{self, has_value};
+use crate::wire::field_values::{self, has_content};
 
 /// What a writer is about to publish.
 #[derive(Clone, Copy, Debug)]
@@ -40,8 +40,8 @@ impl Loss {
 
 /// Returns the losses in `next` that are not `allowed`. `unfilled` is the list of the `newest` version.
 ///
-/// A field on that list, or within a struct on it, was accepted before and is no loss. For a type that the list
-/// lacks, as all do in a version without that tag, the stored values decide.
+/// A field on that list, or within a struct on it, was accepted before and is no loss. Neither is a nullable field
+/// without values. For a type that the list lacks, as all do in a version without that tag, the stored values decide.
 #[must_use]
 pub fn refused_losses(
     newest: &State,
@@ -64,6 +64,20 @@ pub fn refused_losses(
         if unfilled.get(type_name).is_some() {
             let filled = filled_fields(stored, unfilled);
             fields.retain(|field| filled.contains(type_name, &field.name));
+            let mut with_values = fields.clone();
+            if !fields.is_empty()
+                && newest.table(type_name).is_some_and(|table| table.rows().next().is_some())
+            {
+                retain_with_values(
+                    &mut with_values,
+                    type_name,
+                    newest,
+                    NextVersion { is_complete: true, ..next },
+                );
+            }
+            fields.retain(|field| {
+                field.default.is_some() || with_values.iter().any(|it| it.name == field.name)
+            });
         } else {
             retain_with_values(&mut fields, type_name, newest, next);
         }
@@ -97,12 +111,15 @@ fn retain_with_values(
         let record = if row.lacks_plain_form() { buffer.read(row) } else { row.reader() };
         let record = DynamicStruct::new(schema, schema.record_type(index).structure, record);
         field_values::for_each(record, &chosen, &mut |at, holder| {
-            if has_value(schema, holder, chosen[at]) {
+            if has_content(schema, holder, chosen[at]) {
                 found[at].0 = true;
             } else {
                 found[at].1 = true;
             }
         });
+        if next.is_complete && found.iter().all(|(some_have, _)| *some_have) {
+            break;
+        }
     }
     let count = |schema: &Schema| schema.structs().iter().map(|known| known.fields.len()).sum::<usize>();
     // Earlier changes without the field have left its values in all other records.

@@ -40,6 +40,19 @@ fn descend<'s>(
     }
 }
 
+/// Tells whether a field has a value other than NaN, an empty text and an empty list, which sources write in place of null.
+pub(crate) fn has_content<'s>(schema: &Schema, holder: DynamicStruct<'s>, field: &'s Field) -> bool {
+    has_value(schema, holder, field)
+        && match holder.value(field) {
+            Ok(DynamicValue::Float32(number)) => !number.is_nan(),
+            Ok(DynamicValue::Float64(number)) => !number.is_nan(),
+            Ok(DynamicValue::Text(text)) => !text.is_empty(),
+            Ok(DynamicValue::Data(bytes)) => !bytes.is_empty(),
+            Ok(DynamicValue::List(list)) => !list.is_empty(),
+            _ => true,
+        }
+}
+
 /// Tells whether a field differs from one that was never written.
 pub(crate) fn has_value<'s>(schema: &Schema, holder: DynamicStruct<'s>, field: &'s Field) -> bool {
     let (FieldKind::Slot { offset, value_type, .. }, None) = (&field.kind, field.discriminant) else {

@@ -10,12 +10,12 @@ use crate::state::packed::PackedRow;
 use crate::state::{Row, State, Table};
 use crate::unfilled::{StoredField, fields_of};
 use crate::wire::DynamicStruct;
-use crate::wire::field_values::{for_each, has_value};
+use crate::wire::field_values::{for_each, has_content, has_value};
 
 /// What the records of a type, or of one of its ranges, show about the fields that both versions have.
 #[derive(Clone, Debug, Default)]
 pub(in crate::producer) struct Census {
-    /// The fields without any value in a complete version, each with the number of earlier records that had one.
+    /// The fields without any content in a complete version, each with the number of earlier records that had some.
     pub(in crate::producer) emptied: Vec<(String, u64)>,
     /// Whether some record has a value in a new field.
     pub(in crate::producer) has_new_values: bool,
@@ -32,7 +32,8 @@ impl Census {
         let stored = before.names();
         let mut census = Self::default();
         if is_complete {
-            let empty = before.only(&after.only(&stored).alike_in_all_records(false));
+            let empty = after.only(&stored).without_blanks().alike_in_all_records(false);
+            let empty = before.only(&empty).without_blanks();
             let had = if empty.chosen.is_empty() {
                 Vec::new()
             } else {
@@ -59,6 +60,29 @@ impl Census {
         census
     }
 
+    /// Returns those of `fields` that changed records have lost, each with the number by which its values have decreased.
+    pub(super) fn erased(
+        candidate: &Candidate<'_>,
+        index: usize,
+        fields: &HashSet<String>,
+    ) -> Vec<(String, u64)> {
+        let name = candidate.after().tables()[index].name();
+        let Some(all) = Fields::of(candidate.after(), name) else { return Vec::new() };
+        let fields = all.only(fields).without_blanks();
+        let changed =
+            || candidate.par_changes(index).filter_map(|change| change.before().zip(change.after()));
+        let had = fields.count(changed().map(|(before, _)| before), |_| true);
+        let have = fields.count(changed().map(|(_, after)| after), |_| true);
+        let lost = had.into_iter().zip(have).map(|(had, have)| had.saturating_sub(have));
+        fields.chosen.into_iter().map(|field| field.name).zip(lost).filter(|(_, lost)| *lost > 0).collect()
+    }
+
+    /// Tells whether some record has a value in a field, even if that is only NaN.
+    pub(super) fn is_written(state: &State, type_name: &str, field: &str) -> bool {
+        let field = Fields::of(state, type_name).map(|all| all.only(&HashSet::from([field.to_owned()])));
+        field.is_some_and(|field| field.alike_in_all_records(false).is_empty())
+    }
+
     /// Returns the census of two ranges together.
     pub(in crate::producer) fn join(mut self, other: &Self) -> Self {
         self.emptied
@@ -82,11 +106,22 @@ struct Fields<'s> {
     state: &'s State,
     table: &'s Table,
     chosen: Vec<StoredField<'s>>,
+    /// Whether NaN, an empty text and an empty list count as values.
+    counts_blanks: bool,
 }
 
 impl<'s> Fields<'s> {
     fn of(state: &'s State, type_name: &str) -> Option<Self> {
-        Some(Self { state, table: state.table(type_name)?, chosen: fields_of(state.schema(), type_name) })
+        Some(Self {
+            state,
+            table: state.table(type_name)?,
+            chosen: fields_of(state.schema(), type_name),
+            counts_blanks: true,
+        })
+    }
+
+    fn without_blanks(self) -> Self {
+        Self { counts_blanks: false, ..self }
     }
 
     fn names(&self) -> HashSet<String> {
@@ -104,12 +139,16 @@ impl<'s> Fields<'s> {
         let index = schema.find_type(self.table.name()).expect("a table is of a type of its schema");
         let structure = schema.record_type(index).structure;
         let fields: Vec<_> = self.chosen.iter().map(|stored| stored.field).collect();
+        let counts_blanks = self.counts_blanks;
         move |row, has| {
             has.clear();
             has.resize(fields.len(), false);
             row.with_whole(|record| {
                 for_each(DynamicStruct::new(schema, structure, record), &fields, &mut |at, holder| {
-                    has[at] |= has_value(schema, holder, fields[at]);
+                    has[at] |= match counts_blanks {
+                        true => has_value(schema, holder, fields[at]),
+                        false => has_content(schema, holder, fields[at]),
+                    };
                 });
             });
         }

@@ -1,6 +1,6 @@
 //! Refuses a version that takes the values of a field from its readers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use super::{Census, Gate, SourceKind, new_columns, option_for};
 use crate::advice::{Advice, Message, escaped};
@@ -19,7 +19,7 @@ use crate::unfilled::{
 enum Cause {
     /// The source does not have it.
     Lacking,
-    /// The source has it, but only with nulls.
+    /// The source has it, but only with nulls, NaN, empty texts or empty lists.
     Emptied,
     /// A new field seems to take its place.
     Renamed,
@@ -36,7 +36,8 @@ fn judge_type(gate: &Gate, candidate: &Candidate<'_>, index: usize, name: &str) 
     let ([listed, unfilled], is_complete) = (&gate.unfilled, gate.stated[index] == Stated::All);
     let lacking = FieldsByType::of_type(name, unfilled.get(name).into_iter().flatten().cloned());
     let next = NextVersion { schema, lacking: &lacking.without(listed), is_complete };
-    let lacking = Loss::fields(&refused_losses(before, listed, next, &AllowMissing::default()));
+    let mut lacking = Loss::fields(&refused_losses(before, listed, next, &AllowMissing::default()));
+    lacking.merge(FieldsByType::of_type(name, lost_again(gate, candidate, index, records)));
     let new: Vec<_> =
         new_columns(before.schema(), schema, name).into_iter().map(|(column, _)| column).collect();
     // Whether a type may lose all its records is for the options of the cycle to decide.
@@ -51,7 +52,14 @@ fn judge_type(gate: &Gate, candidate: &Candidate<'_>, index: usize, name: &str) 
     let outermost = columns_of(schema, name, |field| is_compared(field) && census.had(&field.name).is_none());
     let is_watched = |field: &StoredField<'_>| {
         let is_outermost = || outermost.iter().any(|(_, outer)| outer.name == field.name);
-        has_records && field.default.is_none() && is_compared(field) && is_outermost()
+        // A number that cannot be null may well be 0 everywhere, but not NaN.
+        let is_blank = || {
+            field.default.is_none()
+                || census.had(&field.name).is_some()
+                    && candidate.counted.is_none()
+                    && Census::is_written(candidate.after(), name, &field.name)
+        };
+        has_records && is_compared(field) && is_outermost() && is_blank()
     };
     let named = gate.consent.missing.named_fields(schema, name);
     let mut losses = BTreeMap::<_, Vec<_>>::new();
@@ -81,6 +89,32 @@ fn judge_type(gate: &Gate, candidate: &Candidate<'_>, index: usize, name: &str) 
         finding(gate, cause, [&columns, &new], options).of_type(name).losing(fields)
     });
     findings.collect()
+}
+
+/// Returns the unfilled fields that lose values which they still had. The earlier consent was only for some records.
+fn lost_again(gate: &Gate, candidate: &Candidate<'_>, index: usize, records: u64) -> Vec<String> {
+    let ([listed, unfilled], name) = (&gate.unfilled, candidate.after().tables()[index].name());
+    let is_complete = gate.stated[index] == Stated::All;
+    // A feed's table loses a column for all rows at once, and a program may go on changing records without the field.
+    let applies = gate.source == SourceKind::Files || gate.source == SourceKind::Program && is_complete;
+    let fields = listed.get(name).into_iter().flatten().filter(|field| unfilled.contains(name, field));
+    let mut fields: HashSet<String> = fields.cloned().collect();
+    if !applies || fields.is_empty() {
+        return Vec::new();
+    }
+    // The changes show at little cost that nothing is lost, unless the cycle has replaced all records.
+    if !is_complete || candidate.counted.is_none() && candidate.replaced_count(index, records) < records {
+        let erased = Census::erased(candidate, index, &fields).into_iter();
+        fields = erased
+            .filter(|(_, lost)| is_complete || is_many(*lost, records))
+            .map(|(field, _)| field)
+            .collect();
+    }
+    if is_complete && !fields.is_empty() {
+        let census = candidate.census(index, true);
+        fields.retain(|field| census.had(field) > Some(0));
+    }
+    fields.into_iter().collect()
 }
 
 /// Words the loss of the `lost` columns, which a person accepts by naming these `options`.

@@ -15,6 +15,9 @@ fn a_loss_is_accepted_once_until_the_column_returns() {
     // The records are the same, but a column without values is filled.
     sandbox.publish("5.csv", "id,price,fax\n1,6,\n", &[]).succeeds();
     assert_eq!(unfilled(&sandbox), [""; 0]);
+    // It has nothing to lose, until it gets a value.
+    sandbox.publish("3.csv", "id,price\n1,6\n", &[]).succeeds();
+    sandbox.publish("6.csv", "id,price,fax\n1,6,x\n", &[]).succeeds();
     sandbox.publish("3.csv", "id,price\n1,6\n", &[]).fails(3, &["columns: fax;"]);
 }
 

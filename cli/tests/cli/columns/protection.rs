@@ -42,3 +42,32 @@ fn an_omission_outlasts_a_vanished_dataset_and_a_file_without_its_column() {
     sandbox.publish("4.csv", WITH_COST, &[]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'price':5}");
 }
+
+/// Returns 40 records in JSON that have these further `members`.
+fn objects(members: &str) -> String {
+    (0..40).map(|id| format!(r#"{{"id":{id},"n":1{members}}}"#)).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn the_consent_for_one_record_does_not_cover_the_others() {
+    let sandbox = dataset("1.jsonl", &objects(r#","fax":"x""#), &[]);
+    sandbox.change("--upsert", "2.csv", "id,n\n1,1\n", &["--allow-missing=fax"]).succeeds();
+    sandbox.publish("3.jsonl", &objects(""), &[]).fails(3, &["lacks these fields: fax;"]);
+    sandbox.change("--upsert", "3.jsonl", &objects(""), &[]).fails(3, &["lacks these fields: fax;"]);
+    sandbox
+        .publish("4.jsonl", &objects(r#","tel":"x""#), &[])
+        .fails(3, &["fax may have been renamed to tel"]);
+    sandbox.publish("3.jsonl", &objects(""), &["--allow-missing=fax"]).succeeds();
+    sandbox.publish("5.jsonl", &objects("").replace(r#""n":1"#, r#""n":2"#), &[]).succeeds();
+}
+
+#[test]
+fn nan_and_empty_texts_and_lists_empty_a_column() {
+    for (value, blank) in [("1.5", r#""NaN""#), (r#""a""#, r#""""#), (r#"["a"]"#, "[]")] {
+        let sandbox = dataset("1.jsonl", &objects(&format!(r#","x":{value}"#)), &[]);
+        let emptied = objects(&format!(r#","x":{blank}"#));
+        sandbox.publish("2.jsonl", &emptied, &[]).fails(3, &["would lose all their values: x;"]);
+        sandbox.publish("2.jsonl", &emptied, &["--allow-missing=x"]).succeeds();
+        sandbox.publish("3.jsonl", &emptied.replace(r#""n":1"#, r#""n":2"#), &[]).succeeds();
+    }
+}
