@@ -12,6 +12,7 @@ use hollowcast::schema::Schema;
 use hollowcast_records::publication;
 
 use super::pin::check_consumers;
+use super::publish::outcome::store_refusal;
 use super::publish::{report, report_dry_run};
 use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
 use crate::bus;
@@ -80,7 +81,11 @@ impl Rollback {
         if self.dry_run {
             return report_dry_run(&Box::pin(rollback.dry_run(version, options, warn)).await?, common.json);
         }
-        let receipt = Box::pin(rollback.run(version, options, pending(), |text| message(text))).await?;
+        let receipt = Box::pin(rollback.run(version, options, pending(), |text| message(text))).await;
+        if let Err(error) = &receipt {
+            Box::pin(store_refusal(&dataset, error)).await;
+        }
+        let receipt = receipt?;
         bus::warn_if_missing(common, &dataset);
         report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
         // Consumers recognise a rollback by its new version.

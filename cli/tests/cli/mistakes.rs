@@ -24,7 +24,7 @@ fn numbered(keys: Range<u32>, elevation: &str) -> String {
 #[test]
 fn a_new_type_must_be_allowed_and_is_dropped_by_delta_semantics_25() {
     let sandbox = published(AIRPORTS);
-    sandbox.publish("c.csv", CITIES, &NEW_CITY[..2]).fails(2, &["no type City, only Airport", "--new-type"]);
+    sandbox.publish("c.csv", CITIES, &NEW_CITY[..2]).fails(3, &["no type City, only Airport", "--new-type"]);
     for (verb, rest) in [("publish", &["--drop-type", "City"][..]), ("rollback", &["1"])] {
         sandbox.publish("c.csv", CITIES, &NEW_CITY).succeeds();
         let report = sandbox.run(verb, &[rest, &["--json"]].concat()).json();

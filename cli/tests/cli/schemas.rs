@@ -188,7 +188,7 @@ fn a_dataset_accepts_additions_to_its_schema_and_refuses_breaks_with_capnp() {
     let (upsert, shops) = (format!("Item={}", changed.display()), sandbox.file("shops.csv", "name\nUlm\n"));
     let shops = format!("Shop={}", shops.display());
     let arguments = ["--new-type", "--upsert", &upsert, "--upsert", &shops, "--schema", &schema];
-    sandbox.run("publish", &arguments[1..]).fails(2, &["no type Shop", "--new-type"]);
+    sandbox.run("publish", &arguments[1..]).fails(3, &["no type Shop", "--new-type"]);
     sandbox.run("publish", &arguments).succeeds();
     let items = sandbox.run("export", &["--type", "Item", "--sorted"]).lines();
     assert_eq!((&items[0]["stock"], &items[1]["stock"]), (&json!(7), &json!(0)));

@@ -1,8 +1,9 @@
 //! The schema that is known before the files are read, and the rules for adding and dropping its types.
 
-use hollowcast::Result;
 use hollowcast::advice::{Advice, Message};
+use hollowcast::internal::prelude::*;
 use hollowcast::schema::{Compatibility, Schema};
+use hollowcast::{Error, ErrorKind, Result};
 
 use super::error::Mismatch;
 use super::{InputOptions, OptionsError};
@@ -32,7 +33,7 @@ pub(super) fn kept_schema(stored: Option<&Schema>, options: &InputOptions) -> Re
     Ok(stored.map(|stored| stored.without_types(&options.drop_types)).transpose()?)
 }
 
-/// Refuses types that the dataset does not have, which mostly come from a wrong dataset or a typing error.
+/// Refuses types that the dataset does not have, which mostly come from a wrong dataset, a renamed type or a typing error.
 pub(super) fn refuse_new_types<'n>(
     stored: &Schema,
     mut names: impl Iterator<Item = &'n String>,
@@ -40,7 +41,7 @@ pub(super) fn refuse_new_types<'n>(
     let Some(name) = names.find(|name| stored.find_type(name).is_none()) else { return Ok(()) };
     let facts = Message::new(format!("the dataset has no type {name}, only {}: ", type_names(stored)));
     let advice = Message::new("check the dataset and the name, or ") + Advice::NewType + " to add the type";
-    Err(OptionsError::advising(facts + advice))
+    Err(Error::advising(ErrorKind::Invalid, facts + advice).caused_by_input())
 }
 
 /// Refuses a schema that still references a dropped type.

@@ -2,7 +2,7 @@
 
 mod declared;
 mod origin;
-mod outcome;
+pub(super) mod outcome;
 mod proposal;
 mod report;
 mod version;

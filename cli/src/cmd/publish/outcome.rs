@@ -23,6 +23,18 @@ pub(super) async fn store_success(dataset: &Dataset, tail: &LogEntry) {
     warn_unless_stored(async { Ok(PublishOutcome::store_success(dataset, tail).await?) }).await;
 }
 
+/// Stores that the checks have refused a rollback. Its other errors say nothing about the data.
+pub(in crate::cmd) async fn store_refusal(dataset: &Dataset, error: &Error) {
+    if error.downcast_ref::<ProducerError>().is_some_and(|refused| refused.findings().is_some()) {
+        let store = async {
+            let chain = Chain::open(dataset).await?;
+            PublishOutcome::store_failure(dataset, chain.entry(), FailureCause::Checks).await?;
+            Ok(())
+        };
+        warn_unless_stored(store).await;
+    }
+}
+
 impl Publish {
     /// Stores that the run has ended with `error`, unless that says nothing about the job or its input.
     pub(super) async fn store_failure(&self, error: &anyhow::Error, common: &Common) {

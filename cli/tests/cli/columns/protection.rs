@@ -71,3 +71,15 @@ fn nan_and_empty_texts_and_lists_empty_a_column() {
         sandbox.publish("3.jsonl", &emptied.replace(r#""n":1"#, r#""n":2"#), &[]).succeeds();
     }
 }
+
+#[test]
+fn status_shows_a_refused_rollback_until_the_next_run() {
+    let sandbox = dataset("1.csv", WITH_COST, &[]);
+    sandbox.publish("1.csv", WITH_COST, &["--omit=cost", "--allow-missing=cost"]).succeeds();
+    let has_findings = || !sandbox.run("status", &[]).stdout.contains("no findings");
+    assert!(!has_findings());
+    sandbox.run("rollback", &["1"]).fails(3, &["version 1 has values of cost"]);
+    assert!(has_findings());
+    promote(&sandbox, &sandbox, &["--from-version=1"]).succeeds();
+    assert!(!has_findings());
+}
