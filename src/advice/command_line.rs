@@ -52,7 +52,7 @@ fn words(advice: &Advice) -> Words {
             let flags = fields.iter().map(|field| format!(" --allow-missing={}", quoted(field)));
             flags.fold("pass".to_owned(), |words, flag| words + &flag).into()
         }
-        Advice::AllowShrink => Words::Option("--allow-shrink", None),
+        Advice::AllowShrink => "pass --allow-shrink or a higher --max-removed".into(),
         Advice::AllRows => Words::Option("--all-rows", None),
         Advice::AllowZeroFormulas => Words::Option("--allow-zero-formulas", None),
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),

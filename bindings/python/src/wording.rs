@@ -12,7 +12,7 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::AddKey(name) => format!("publish all records with drop_types={name:?} and `key`"),
         Advice::AllowEmpty => "pass allow_empty=True".into(),
         Advice::AllowMissing(fields) => format!("pass allow_missing={fields:?}"),
-        Advice::AllowShrink => "pass allow_shrink=True".into(),
+        Advice::AllowShrink => "pass allow_shrink=True or a higher max_removed".into(),
         Advice::ChooseType => "pass `type`".into(),
         Advice::ColumnType { column, to } => format!("pass columns={{{column:?}: {to:?}}}"),
         Advice::ColumnAsText(column) => format!("pass columns={{{column:?}: \"Text\"}}"),

@@ -17,6 +17,10 @@ use crate::shell;
 /// The end of the messages of a failed command that is logged.
 const SHOWN_BYTES: u64 = 2000;
 
+/// The status of a shell whose command was ended by SIGPIPE.
+const CLOSED_PIPE: i32 = 141;
+const CLOSED_PIPE_ADVICE: &str = "; a stage of the pipe, such as head, stopped reading before the previous one had finished: use one that reads all input, such as sed -n 1,20p";
+
 /// A command that runs from time to time.
 pub(super) struct CommandSource {
     command: String,
@@ -34,8 +38,8 @@ pub(super) enum CommandError {
     NotRun(#[from] io::Error),
     #[error("source.command was ended after {0}: raise source.timeout if it needs longer")]
     TooSlow(humantime::Duration),
-    #[error("source.command failed with {status}{messages}")]
-    Failed { status: ExitStatus, messages: String },
+    #[error("source.command failed with {status}{messages}{advice}")]
+    Failed { status: ExitStatus, messages: String, advice: &'static str },
 }
 
 impl Classify for CommandError {
@@ -82,7 +86,8 @@ impl CommandSource {
             return Ok(output);
         }
         let messages = end_of(messages)?;
-        Err(CommandError::Failed { status, messages })
+        let advice = if status.code() == Some(CLOSED_PIPE) { CLOSED_PIPE_ADVICE } else { "" };
+        Err(CommandError::Failed { status, messages, advice })
     }
 }
 

@@ -79,8 +79,8 @@ impl Privacy {
     /// records.
     pub(super) fn failure(&self, error: &Error) -> String {
         match error.downcast_ref() {
-            Some(CommandError::Failed { status, .. }) if self.has_omissions => {
-                format!("source.command failed with {status}; {WITHHELD}")
+            Some(CommandError::Failed { status, advice, .. }) if self.has_omissions => {
+                format!("source.command failed with {status}{advice}; {WITHHELD}")
             }
             _ => error.to_string(),
         }

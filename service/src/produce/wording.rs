@@ -12,7 +12,9 @@ pub(super) fn settings(advice: &Advice) -> String {
         Advice::AddKey(name) => by_hand(&format!("--drop-type {name} and --key")),
         Advice::AllowEmpty => by_hand("--allow-empty"),
         Advice::AllowMissing(fields) => format!("set source.allow_missing = {fields:?}"),
-        Advice::AllowShrink => "set checks.allow_shrink".into(),
+        Advice::AllowShrink => {
+            "set checks.allow_shrink = true for one version, or raise checks.max_removed".into()
+        }
         Advice::AllRows => "set source.all_rows".into(),
         Advice::AllowZeroFormulas => "set source.allow_zero_formulas".into(),
         Advice::ChooseType => "set source.type, or write TYPE=FILE in source.files".into(),
