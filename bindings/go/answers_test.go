@@ -269,8 +269,8 @@ func TestAMalformedBoundIsAnErrorAndNoPanic(t *testing.T) {
 	equal(t, answer("day", []any{"-infinity"}, []any{"infinity"}), "1 <nil>")
 	equal(t, answer("opens", []any{"9:30"}, []any{"24:00:00"}), "1 <nil>")
 	for index, bounds := range map[string][][]any{
-		"price": {{"abc"}, {""}},
-		"day":   {{"2026-13-45"}, {"2026-02-30"}, {"2026-13"}, {"soon"}, {"2026-03-04", "x"}},
+		"price": {{"abc"}, {""}, {math.NaN()}, {"NaN"}},
+		"day":   {{"2026-13-45"}, {"2026-02-30"}, {"2026-13"}, {"soon"}, {"2026-03-04", "x"}, {"2026-03-04", math.NaN()}},
 		"opens": {{"25:00:00"}, {"09:61"}},
 	} {
 		for _, bound := range bounds {
@@ -279,6 +279,7 @@ func TestAMalformedBoundIsAnErrorAndNoPanic(t *testing.T) {
 			equal(t, panicOf(func() { _ = slices.Collect(state.Index(index).Range(bound, nil)) }), nil)
 		}
 	}
+	equal(t, len(slices.Collect(state.Index("price").Range(nil, []any{math.NaN()}))), 0)
 	contains(t, answer("price", []any{true}, nil), "but got a bool")
 	contains(t, answer("price", nil, []any{1, 2}), "1 fields, but got 2 values")
 	contains(t, answer("hashed", nil, nil), "not declared with SortedIndex")

@@ -93,8 +93,8 @@ func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 // Range iterates over the records of a sorted index from one key up to another one, which is left out, in ascending
 // order. A bound needs only the leading values, and nil is no bound. Without a lower bound, nulls are skipped.
 //
-// A malformed bound finds nothing, and a day that the calendar lacks lies where its digits sort. [TypedTable.Range]
-// returns an error for both, so use that for bounds from a request.
+// A malformed bound such as NaN finds nothing, and a day that the calendar lacks lies where its digits sort.
+// [TypedTable.Range] returns an error for both, so use that for bounds from a request.
 func (x *Index) Range(from, to []any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		lower, isLowerValid := x.bound(from, nil)
@@ -152,7 +152,19 @@ func (x *Index) bound(values []any, problem *error) (pattern, bool) {
 			}
 		}
 	}
-	return whole, ok
+	return whole, ok && !x.hasNaN(values)
+}
+
+// hasNaN takes values that fit their fields. NaN is neither less nor greater than a number, so it bounds no range.
+func (x *Index) hasNaN(values []any) bool {
+	for at, value := range values {
+		if typ := x.fields[at]; typ.kind == kindFloat {
+			if number, _ := toFloat(converted(value, typ), typ); math.IsNaN(number) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // hasOrder is false for a nil index, and panics for one that is not sorted.

@@ -101,12 +101,12 @@ public final class Index {
      * Finds the records of a sorted index from one key up to another one, which is left out, in ascending order.
      *
      * <p>A bound is a value of the first field, or a {@link List} of values of the leading fields, or null for no
-     * bound. Without a lower bound, nulls are skipped.
+     * bound. Without a lower bound, nulls are skipped. NaN is refused.
      */
     public Records range(Object from, Object to) {
         checkSorted();
-        Bound lower = bound(from == null ? new Object[0] : Keys.spread(from), false);
-        Bound upper = bound(to == null ? new Object[0] : Keys.spread(to), false);
+        Bound lower = limit(from);
+        Bound upper = limit(to);
         Bound first = lower.bytes.length == 0 ? new Bound(AFTER_NULL, false) : lower;
         return () -> between(first, upper, upper.bytes.length == 0);
     }
@@ -150,6 +150,18 @@ public final class Index {
         if (!isSorted) {
             throw new UnsupportedOperationException("the index " + name + " has no order; declare it with sortedIndex");
         }
+    }
+
+    private Bound limit(Object given) {
+        Object[] values = given == null ? new Object[0] : Keys.spread(given);
+        for (int at = 0; at < Math.min(values.length, columns.size()); at++) {
+            Column column = columns.get(at);
+            if (column.stored(values[at]) instanceof Number number && Double.isNaN(number.doubleValue())) {
+                throw new IllegalArgumentException(
+                        column.name + " cannot be compared with NaN; pass null for no bound");
+            }
+        }
+        return bound(values, false);
     }
 
     private Bound bound(Object[] values, boolean isOpen) {

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -109,6 +110,15 @@ class NumbersTest extends Fixture {
         assertNull(state.table("Row", Same.class).get(2).f64);
         rejects("Other.i32: the element 32768 does not fit", () -> state.table("Row", Other.class).get(2));
         rejects("Float32, which cannot be read as int", () -> state.table("Row", Wrong.class));
+    }
+
+    @Test
+    void nanIsFoundButBoundsNoRange() throws Exception {
+        publishRows("price @1 :Float64;", Stream.of("{'id':1,'price':2.5}", "{'id':2,'price':'NaN'}"));
+        Index index = dataset.open(builder -> builder.sortedIndex("prices", "Row", "price")).state().index("prices");
+        assertEquals(2, index.get(Double.NaN).getInt("id"));
+        rejects("Row.price cannot be compared with NaN", () -> index.range(null, Double.NaN));
+        rejects("Row.price cannot be compared with NaN", () -> index.range(List.of(Float.NaN), null));
     }
 
     @ParameterizedTest
