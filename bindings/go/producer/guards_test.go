@@ -1,17 +1,13 @@
 package producer_test
 
 import (
-	"bytes"
 	"database/sql"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log"
 	"math/big"
 	"net/netip"
-	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -27,14 +23,11 @@ type holder[T any] struct {
 
 func holding[T any](value T) producer.Option { return producer.All([]holder[T]{{1, value}}) }
 
-func warns(t *testing.T, url, part string, options ...producer.Option) {
+// succeeds expects a version without any note.
+func succeeds(t *testing.T, url string, options ...producer.Option) {
 	t.Helper()
-	var logged bytes.Buffer
-	log.SetOutput(&logged)
-	defer log.SetOutput(os.Stderr)
-	result, err := publish(t, url, options...)
-	if err != nil || !strings.Contains(result.Notes, part) || !strings.Contains(logged.String(), part) {
-		t.Errorf("expected a warning with %q, found %v, the notes %q and the log %q", part, err, result.Notes, &logged)
+	if result, err := publish(t, url, options...); err != nil || result.Notes != "" {
+		t.Fatalf("expected a version without notes, found %v and the notes %q", err, result.Notes)
 	}
 }
 
@@ -95,11 +88,12 @@ func TestGeneratedCodeDoesNotHideALostField(t *testing.T) {
 	fails(t, err, hollowcast.ErrInvalid, "Item.stock")
 }
 
-func TestATypeThatIsNoLongerWrittenGetsAWarning(t *testing.T) {
+func TestARenamedTypeIsRefused(t *testing.T) {
 	dataset, brands := hollowcasttest.New(t).Produce(holding(1)), producer.All([]brand{{"Acme"}})
-	warns(t, dataset.URL, "Holder", brands)
-	kept, err := publish(t, dataset.URL, brands, producer.KeepType("Holder"))
-	equal(t, []any{kept.Notes, err}, []any{"", nil})
+	_, err := publish(t, dataset.URL, brands)
+	fails(t, err, hollowcast.ErrInvalid, "Holder")
+	succeeds(t, dataset.URL, brands, producer.KeepType("Holder"))
+	equal(t, dataset.Open().State().Table("Holder").Len(), 1)
 	equal(t, dataset.Produce(brands, producer.DropType("Holder")).Open().State().Table("Holder").Len(), 0)
 }
 
@@ -135,11 +129,11 @@ func (d *defaulted) UnmarshalJSON(text []byte) error {
 
 func TestUnmarshalJSONGetsWhatItExpects(t *testing.T) {
 	dataset, given := hollowcasttest.New(t), defaulted{sql.NullString{String: "Oslo", Valid: true}}
-	warns(t, dataset.URL, "Value.City is stored as encoding/json writes it", holding(given))
+	succeeds(t, dataset.URL, holding(given))
 	equal(t, decoded[holder[defaulted]](t, dataset.Open().State(), "Holder", 1).Value, given)
 }
 
-func TestWhatCannotBeReadBackIsRefusedInANewField(t *testing.T) {
+func TestWhatCannotBeReadBackIsRefused(t *testing.T) {
 	url := filepath.Join(t.TempDir(), "dataset")
 	for _, option := range []producer.Option{holding(writeOnly(1)), holding[fmt.Stringer](time.Second), holding(map[writeOnly]int{1: 1}), holding(readOnly(1))} {
 		_, err := publish(t, url, option)
@@ -149,35 +143,72 @@ func TestWhatCannotBeReadBackIsRefusedInANewField(t *testing.T) {
 		ID    int       `hollowcast:"key"`
 		Value writeOnly `hollowcast:"text"`
 	}
-	intended, err := publish(t, url, producer.All([]holder{{1, 1}}))
-	equal(t, []any{intended.Notes, err}, []any{"", nil})
-	warns(t, url, "Holder.Value cannot be read back", holding(writeOnly(1)))
+	succeeds(t, url, producer.All([]holder{{1, 1}}))
+	_, err := publish(t, url, holding(writeOnly(1)))
+	fails(t, err, hollowcast.ErrInvalid, "Value: it cannot be read back")
 }
 
-func TestWhatReturnsChangedGetsAWarning(t *testing.T) {
+// cents has a price in whole units in its JSON.
+type cents struct {
+	ID    int `hollowcast:"key"`
+	Price int
+}
+
+func (c cents) MarshalJSON() ([]byte, error) {
+	return json.Marshal(map[string]int{"ID": c.ID, "Price": c.Price / 100})
+}
+
+func (c *cents) UnmarshalJSON(text []byte) error {
+	type plain cents
+	err := json.Unmarshal(text, (*plain)(c))
+	c.Price *= 100
+	return err
+}
+
+func TestWhatWouldReturnChangedIsRefused(t *testing.T) {
 	type noted struct {
 		time.Time
 		Note string
 	}
 	type visit struct {
-		Quoted int       `json:",string" hollowcast:"key"`
-		Local  time.Time `hollowcast:"key,timestamp(s)"`
-		Code   string    `hollowcast:"key,uuid"`
+		Local time.Time `hollowcast:"key,timestamp(s)"`
+		Code  string    `hollowcast:"uuid"`
 	}
-	odd := producer.All([]visit{{1, time.Unix(0, 0).In(time.FixedZone("", 3600)), "AAAAAAAA-2222-4333-8444-555555555555"}})
+	type vague struct {
+		ID any `hollowcast:"key"`
+	}
+	const code = "aaaaaaaa-2222-4333-8444-555555555555"
+	url, good := filepath.Join(t.TempDir(), "dataset"), visit{time.Unix(0, 0).UTC(), code}
 	for part, option := range map[string]producer.Option{
-		`Holder.Value does not return equal from "0001`: holding(noted{Note: "lost"}),
-		"Holder.Value[] does not return equal from 7":   holding([]any{"a", 7}),
-		"Holder.Value holds a null within":              holding(&sql.NullBool{}),
-		"Holder.Value has an IPv4-mapped":               holding(netip.MustParseAddr("::ffff:10.0.0.1")),
-		"which Decode cannot create":                    holding(struct{ *brand }{}),
-		"does not sort by value":                        holding(big.NewRat(1, 3)),
-		"Visit.Quoted is stored as text":                odd,
-		"Visit.Local is stored in UTC":                  odd,
-		"Visit.Code returns in lower case":              odd,
+		"Value: it would not return as an equal producer_test.noted": holding(noted{Note: "lost"}),
+		"Value: it would not return as an equal interface":           holding([]any{"a", time.Now()}),
+		"Value: it holds a null within":                              holding(&sql.NullBool{}),
+		"Value: it is an IPv4-mapped":                                holding(netip.MustParseAddr("::ffff:10.0.0.1")),
+		"Holder.Value is a big.Float":                                holding(big.NewFloat(0.1)),
+		"Vague.ID is an interface":                                   producer.All([]vague{{"a"}}),
+		"record 1 of Cents: it would not return":                     producer.All([]cents{{1, 1900}}),
+		"record 2 of Visit: Local: it would be stored in UTC":        producer.All([]visit{good, {good.Local.In(time.FixedZone("", 3600)), code}}),
+		"Code: a UUID returns in lower case":                         producer.All([]visit{{good.Local, "A" + code[1:]}}),
 	} {
-		warns(t, filepath.Join(t.TempDir(), "dataset"), part, option)
+		_, err := publish(t, url, option)
+		fails(t, err, hollowcast.ErrInvalid, part)
 	}
+	first, err := publish(t, url, producer.All([]visit{good}))
+	equal(t, []any{first, err}, []any{producer.Result{Version: 1, Changed: true}, nil})
+}
+
+func TestWhatKeepsItsValueNeedsNoNote(t *testing.T) {
+	type mixed struct {
+		Share    *big.Rat
+		Settings map[string]any
+		Currency string
+		cached   string
+	}
+	settings := map[string]any{"limit": 7, "serial": int64(1<<60 + 1), "tags": []string{"a"}, "owner": nil}
+	dataset := hollowcasttest.New(t)
+	succeeds(t, dataset.URL, holding(mixed{big.NewRat(1, 3), settings, "EUR", "0 EUR"}))
+	found := decoded[holder[mixed]](t, dataset.Open().State(), "Holder", 1).Value
+	equal(t, fmt.Sprint(found.Share, found.Settings, found.cached), "1/3 map[limit:7 owner:<nil> serial:1152921504606846977 tags:[a]]")
 }
 
 func TestAStructKeepsItsStoredTypesInANewPlace(t *testing.T) {
@@ -193,23 +224,11 @@ func TestAStructKeepsItsStoredTypesInANewPlace(t *testing.T) {
 	type after struct{ Billing, Shipping address }
 	home := address{sql.NullString{String: "Oslo", Valid: true}, sql.NullString{String: "Storgata", Valid: true}}
 	dataset := hollowcasttest.New(t).Produce(holding(before{}))
-	warns(t, dataset.URL, "City keeps its stored type", holding(after{home, home}))
+	dataset.Produce(holding(after{home, home}))
 	state := dataset.Open().State()
 	equal(t, decoded[holder[after]](t, state, "Holder", 1).Value, after{home, home})
 	record, _ := state.Table("Holder").Get(1)
 	equal(t, record.Field("Value.Shipping").Record().String(), `{"City":{"String":"Oslo","Valid":true},"Street":"Storgata"}`)
-}
-
-func TestAValueInAnUnexportedFieldGetsAWarning(t *testing.T) {
-	type money struct {
-		Currency string
-		amount   int
-		cached   string `json:"-"`
-	}
-	url := filepath.Join(t.TempDir(), "dataset")
-	quiet, err := publish(t, url, holding(money{"EUR", 0, "0 EUR"}))
-	equal(t, []any{quiet.Notes, err}, []any{"", nil})
-	warns(t, url, "Holder.Value.amount is unexported", holding(money{"EUR", 3, ""}))
 }
 
 func TestARenameOfTheCaseInventsNoZero(t *testing.T) {

@@ -113,9 +113,6 @@ func (in input) write(ctx context.Context, name string, encode encoder, file *os
 		} else if err := ctx.Err(); err != nil {
 			return err
 		} else if err := encode(out, value); err != nil {
-			if failed := (storeError{}); errors.As(err, &failed) {
-				return failed.error
-			}
 			return invalid("record %d of %s: %w", count, name, err)
 		}
 		if out.add("\n"); len(out.bytes) >= 1<<18 {

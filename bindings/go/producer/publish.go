@@ -20,7 +20,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -85,8 +84,6 @@ type cycle struct {
 	// like has the types of expected. stored asks the program for those of the dataset, once.
 	like   *storedTypes
 	stored func() (*storedTypes, error)
-	// warnings has a problem for each name of a field.
-	warnings map[string]string
 	// files are the open files of the program, from descriptor 3 on, and names what they are called in errors.
 	files []*os.File
 	names []string
@@ -100,7 +97,7 @@ type cycle struct {
 // 15 s, during which the error is [hollowcast.ErrConflict].
 func Publish(ctx context.Context, url string, options ...Option) (Result, error) {
 	c := &cycle{program: cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast"), expected: hollowcast.Expect("")}
-	c.keys, c.warnings = map[reflect.Type][]string{}, map[string]string{}
+	c.keys = map[reflect.Type][]string{}
 	for _, option := range options {
 		option(c)
 	}
@@ -130,15 +127,12 @@ func Publish(ctx context.Context, url string, options ...Option) (Result, error)
 	if err != nil {
 		return Result{}, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.warnings)) {
-		notes += "\nwarning: " + name + " " + c.warnings[name]
-	}
 	for line := range strings.SplitSeq(notes, "\n") {
 		if warning, ok := strings.CutPrefix(line, "warning: "); ok {
 			slog.WarnContext(ctx, "hollowcast: "+warning)
 		}
 	}
-	return resultOf(output, strings.TrimSpace(notes))
+	return resultOf(output, notes)
 }
 
 // run runs `hollowcast publish`, and returns its standard output and its messages.

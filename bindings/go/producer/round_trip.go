@@ -1,9 +1,9 @@
 package producer
 
 import (
-	"bytes"
 	"encoding"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/netip"
 	"reflect"
@@ -13,102 +13,109 @@ import (
 	"hollowcast/internal/jsonfields"
 )
 
-// warn notes the first problem of a field.
-func (t *table) warn(at place, format string, values ...any) {
-	if name := strings.TrimSuffix(t.name+"."+at.column, "."); t.cycle.warnings[name] == "" {
-		t.cycle.warnings[name] = fmt.Sprintf(format, values...)
-	}
-}
-
-// watched adds a warning about the first value for which problem, which also gets its JSON, returns a text.
-func (t *table) watched(inner encoder, at place, problem func(value reflect.Value, written []byte) string) encoder {
-	hasWarned := false
+// checked refuses the values for which problem, which also gets their JSON, returns an error.
+func checked(inner encoder, problem func(value reflect.Value, written []byte) error) encoder {
 	return func(out *output, value reflect.Value) error {
 		start := len(out.bytes)
-		if err := inner(out, value); err != nil || hasWarned {
+		if err := inner(out, value); err != nil {
 			return err
 		}
-		if text := problem(value, out.bytes[start:]); text != "" {
-			hasWarned = true
-			t.warn(at, "%s", text)
-		}
-		return nil
+		return problem(value, out.bytes[start:])
 	}
 }
 
-// notNull watches what a pointer or a valid wrapper holds, because a field has only one kind of null.
-func (t *table) notNull(inner encoder, at place) encoder {
-	return t.watched(inner, at, func(_ reflect.Value, written []byte) string {
-		return when(string(written) == "null", "holds a null within a pointer or nullable type, and returns as nil or invalid; use only one of both")
-	})
-}
-
-func when(holds bool, text string) string {
+func when(holds bool, problem string) error {
 	if holds {
-		return text
+		return errors.New(problem)
 	}
-	return ""
+	return nil
 }
 
-func mappedAddress(value reflect.Value, _ []byte) string {
-	return when(value.Addr().Interface().(*netip.Addr).Is4In6(), "has an IPv4-mapped address, which returns as IPv4; call Unmap")
+// innerNull checks what a pointer or a valid wrapper holds, because a field has only one kind of null.
+func innerNull(_ reflect.Value, written []byte) error {
+	return when(string(written) == "null", "it holds a null within a pointer or nullable type, and would return as nil or invalid; use only one of both")
 }
 
-func zonedKey(value reflect.Value, _ []byte) string {
+func mappedAddress(value reflect.Value, _ []byte) error {
+	return when(value.Addr().Interface().(*netip.Addr).Is4In6(), "it is an IPv4-mapped address, which would return as IPv4; call Unmap")
+}
+
+func zonedKey(value reflect.Value, _ []byte) error {
 	_, offset := value.Addr().Interface().(*time.Time).Zone()
-	return when(offset != 0, "is stored in UTC without a zone, but a lookup takes the local clock; pass times in UTC to both")
+	return when(offset != 0, "it would be stored in UTC without a zone, but a lookup takes the local clock; pass times in UTC to both")
 }
 
-func respelledUUID(value reflect.Value, _ []byte) string {
+func respelledUUID(value reflect.Value, _ []byte) error {
 	text := value.String()
-	return when(len(text) != 36 || text != strings.ToLower(text), "returns in lower case with hyphens; spell it so, or use a UUID type")
+	return when(len(text) != 36 || text != strings.ToLower(text), "a UUID returns in lower case with hyphens; spell it so, or use a UUID type")
 }
 
-// readBack decodes each value that a type writes by itself, since only that shows whether it returns. A value that
-// cannot be read is refused in a new field, and all other problems get a warning. A tag states that this is intended.
-func (t *table) readBack(inner encoder, typ reflect.Type, at place, isJSON bool) encoder {
+// readBack decodes each value that a type writes by itself, since only that shows whether it returns.
+// A tag states that it need not.
+func readBack(inner encoder, typ reflect.Type, at place, isJSON bool) encoder {
 	if at.label != "" || at.isText || typ == reflect.TypeFor[json.RawMessage]() {
 		return inner
 	}
 	method, word := "UnmarshalText", "text"
 	if isJSON {
 		method, word = "UnmarshalJSON", "json"
-	} else if _, isNumber := reflect.PointerTo(typ).MethodByName("Cmp"); isNumber && writesText(typ, at) {
-		t.warn(at, "is stored as text, which does not sort by value; use a decimal type, or accept that with the tag hollowcast:\"text\"")
 	}
 	remedy := fmt.Sprintf("use a concrete type with a fitting %s, or accept that with the tag hollowcast:%q", method, word)
-	isDone, isOwnJSON := false, isJSON && typ.Kind() != reflect.Interface
-	return func(out *output, value reflect.Value) error {
-		start := len(out.bytes)
-		if err := inner(out, value); err != nil || isDone {
-			return err
+	return checked(inner, returnsEqual(isJSON, remedy))
+}
+
+// readRecordBack decodes each record with methods for JSON. It is stored by its fields, but Decode calls UnmarshalJSON.
+func readRecordBack(inner encoder, record reflect.Type) encoder {
+	if !jsonfields.Implements[json.Marshaler](record) || !jsonfields.Implements[json.Unmarshaler](record) {
+		return inner
+	}
+	return checked(inner, returnsEqual(true, "a record is stored without MarshalJSON, so publish and decode a struct without methods for JSON"))
+}
+
+func returnsEqual(isJSON bool, remedy string) func(reflect.Value, []byte) error {
+	return func(value reflect.Value, written []byte) error {
+		if value.Kind() == reflect.Interface && value.NumMethod() == 0 && isPlainJSON(value, 0) {
+			return nil
 		}
-		written, back := out.bytes[start:], reflect.New(typ)
-		switch err := unmarshal(written, back.Interface(), isJSON); {
-		case err != nil:
-			isDone = true
-			return t.unreadable(at, fmt.Sprintf("cannot be read back into a %v (%v); %s", typ, err, remedy))
-		case !resembles(value, back.Elem(), 0):
-			isDone = true
-			t.warn(at, "does not return equal from %.60s; %s", written, remedy)
-		case isOwnJSON && !bytes.ContainsAny(written[:1], "{[n"):
-			isOwnJSON = false
-			t.warn(at, "is stored as JSON, which only Decode reads, and which sorts as text; "+
-				"give %v MarshalText and UnmarshalText, or accept that with the tag hollowcast:\"json\"", typ)
+		back := reflect.New(value.Type())
+		if err := unmarshal(written, back.Interface(), isJSON); err != nil {
+			return unreadable(value.Type(), err, remedy)
+		} else if !resembles(value, back.Elem(), 0) {
+			return changed(value.Type(), remedy)
 		}
 		return nil
 	}
 }
 
-// unreadable refuses a new field. A stored one gets a warning, since readers in other languages may rely on it.
-func (t *table) unreadable(at place, problem string) error {
-	if stored, err := t.stored(at); err != nil {
-		return storeError{err}
-	} else if stored.typ == "" {
-		return fmt.Errorf("it %s", problem)
+func unreadable(typ reflect.Type, cause error, remedy string) error {
+	return fmt.Errorf("it cannot be read back into a %v (%w); %s", typ, cause, remedy)
+}
+
+func changed(typ reflect.Type, remedy string) error {
+	return fmt.Errorf("it would not return as an equal %v; %s", typ, remedy)
+}
+
+// isPlainJSON tells whether a value has only bools, numbers, strings, and lists and objects of them. In an interface,
+// these return with their values, although a number or a list may get another Go type.
+func isPlainJSON(value reflect.Value, depth int) bool {
+	switch kind := value.Kind(); {
+	case !value.IsValid() || value.Type() == reflect.TypeFor[json.RawMessage]():
+		return true
+	case depth > 2*deepest || jsonfields.IsMarshaler(value.Type()):
+		return false
+	case kind == reflect.Interface || kind == reflect.Pointer:
+		return isPlainJSON(value.Elem(), depth+1)
+	case kind == reflect.Map && value.Type().Key().Kind() == reflect.String,
+		kind == reflect.Array, kind == reflect.Slice && value.Type().Elem().Kind() != reflect.Uint8:
+		for _, element := range value.Seq2() {
+			if !isPlainJSON(element, depth+1) {
+				return false
+			}
+		}
+		return true
+	default:
+		return plain[kind].encode != nil
 	}
-	t.warn(at, "%s", problem)
-	return nil
 }
 
 // readsItself tells whether Decode calls a method of a type.
@@ -117,15 +124,12 @@ func readsItself(typ reflect.Type) bool {
 }
 
 // mapKeys returns the encoder for the keys of a map. Those with methods for text are read back.
-func (t *table) mapKeys(typ reflect.Type, at place) encoder {
+func mapKeys(typ reflect.Type, at place) encoder {
 	if jsonfields.Implements[encoding.TextUnmarshaler](typ) || jsonfields.Implements[encoding.TextMarshaler](typ) {
-		return t.readBack(keyText(typ), typ, at, false)
+		return readBack(keyText(typ), typ, at, false)
 	}
 	return keyText(typ)
 }
-
-// storeError is a failure to ask for the stored types, which is no fault of the record that is being written.
-type storeError struct{ error }
 
 // unmarshal reads a value as Decode would, for which null leaves the zero.
 func unmarshal(written []byte, pointer any, isJSON bool) error {
@@ -175,40 +179,4 @@ func resembles(one, other reflect.Value, depth int) bool {
 		return one.Equal(other) || !one.Equal(one) && !other.Equal(other)
 	}
 	return true
-}
-
-// watchUnexported warns of a value in an unexported field. Locks, functions and the internals of Protobuf are no data.
-func (t *table) watchUnexported(inner encoder, typ reflect.Type, at place) encoder {
-	if _, isProtobuf := reflect.PointerTo(typ).MethodByName("ProtoReflect"); isProtobuf {
-		return inner
-	}
-	for _, field := range jsonfields.All(typ) {
-		held := jsonfields.Pointee(field.Type)
-		if !field.IsSkipped || field.Declared.Tag.Get("json") == "-" || held.Size() == 0 ||
-			held.Kind() == reflect.Func || held.Kind() == reflect.Chan || held.PkgPath() == "sync" {
-			continue
-		}
-		own := place{column: strings.TrimPrefix(at.column+"."+field.Name, ".")}
-		inner = t.watched(inner, own, func(value reflect.Value, _ []byte) string {
-			member, err := value.FieldByIndexErr(field.Index)
-			return when(err == nil && !member.IsZero(), `is unexported, so its value is lost; export it, or give it the tag json:"-"`)
-		})
-	}
-	return inner
-}
-
-// warnOfEmbedded warns of a pointer that the package reflect cannot set.
-func (t *table) warnOfEmbedded(typ reflect.Type, at place) {
-	for _, field := range reflect.VisibleFields(typ) {
-		if field.Anonymous && !field.IsExported() && field.Type.Kind() == reflect.Pointer && field.Tag.Get("json") != "-" {
-			t.warn(at, "embeds a %v, which Decode cannot create; export that type, or embed it without a pointer", field.Type)
-		}
-	}
-}
-
-// warnOfOwnJSON warns of a record with methods for JSON, of which only Decode calls one.
-func (t *table) warnOfOwnJSON(record reflect.Type) {
-	if jsonfields.Implements[json.Marshaler](record) && jsonfields.Implements[json.Unmarshaler](record) {
-		t.warn(place{}, "is stored by its fields without MarshalJSON, but Decode calls UnmarshalJSON; publish and decode a struct without these methods")
-	}
 }

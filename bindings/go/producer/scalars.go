@@ -33,33 +33,27 @@ func (t *table) scalarShape(typ reflect.Type, at place) (shape, error) {
 		return shape{}, err
 	}
 	if t.unmarshaler != nil && stored.typ == "" && at.label == "" && !writesText(typ, at) {
-		t.warn(at, "is stored as encoding/json writes it, for the method UnmarshalJSON of %v; publish a struct without that method", t.unmarshaler)
-		return shape{}, nil
+		return shape{}, nil // That method expects what encoding/json writes.
 	} else if typ == reflect.TypeFor[big.Float]() && at.label == "" {
-		t.warn(at, "returns with its digits, but another precision; use a decimal type, or accept that with the tag hollowcast:\"decimal\"")
+		return shape{}, invalid("%s.%s is a big.Float, which would return with another precision; "+
+			`use a decimal type, or accept that with the tag hollowcast:"decimal" or "text"`, t.name, at.column)
 	}
-	single := methodShape(form, at.label, stored, t.checkedGetter(form, typ, at))
+	single := methodShape(form, at.label, stored, checkedGetter(form, typ, at))
 	if form.Content != nil && !stored.isWrapper {
 		if single, err = t.shape(form.Type, at.within("")); err != nil {
 			return shape{}, err
 		}
-		single.encode = whenValid(form, t.notNull(single.encode, at))
+		single.encode = whenValid(form, checked(single.encode, innerNull))
 	}
 	// A list has no null numbers or structs, and JSON would not tell the wrapper from its content.
 	canBeNull := single.stored == "Text" || single.stored == "Data" || strings.HasPrefix(single.stored, "List(")
 	if single.label == "json" || strings.HasSuffix(at.column, "[]") && form.Content != nil && !canBeNull {
 		return shape{}, nil
 	}
-	const remedy = "; to store it as a single value of its type, rename the field"
 	switch {
 	case stored.label == "json" && !writesText(typ, at):
-		t.warn(at, "keeps its stored type json, which only Decode reads as a %v, and which sorts as text"+remedy, typ)
 	case stored.isWrapper || stored.typ == "Struct" && form.Content == nil:
-		t.warn(at, "keeps its stored type, a struct that is never null"+remedy)
 	case stored.typ == "Text" && stored.label == "" && at.label == "" && writesText(typ, at) && (single.stored != "Text" || form.Content == nil):
-		if form.Label != "uuid" && (form.Label != "" || single.stored != "Text") {
-			t.warn(at, "keeps its stored type Text, which does not sort by value"+remedy)
-		}
 	case at.label != "" && jsonfields.IsMarshaler(typ) && !canBeNull && form.Content != nil:
 	default:
 		single.isOptional = true
@@ -73,7 +67,7 @@ type getter func(reflect.Value) (any, error)
 
 // checkedGetter reads each value back, because a form is inferred from a few samples. It compares only numbers and
 // strings: a struct can hold one value in several ways.
-func (t *table) checkedGetter(form *scalar.Form, typ reflect.Type, at place) getter {
+func checkedGetter(form *scalar.Form, typ reflect.Type, at place) getter {
 	if form.IsRawUUID || at.label != "" {
 		return form.Get
 	}
@@ -81,18 +75,16 @@ func (t *table) checkedGetter(form *scalar.Form, typ reflect.Type, at place) get
 	if jsonfields.Implements[encoding.TextMarshaler](typ) {
 		remedy = `correct its MarshalText and UnmarshalText, or store the text as it is with the tag hollowcast:"text"`
 	}
-	back, isPlain, isDone := reflect.New(typ).Elem(), plain[typ.Kind()].encode != nil, false
+	back, isPlain := reflect.New(typ).Elem(), plain[typ.Kind()].encode != nil
 	return func(value reflect.Value) (any, error) {
 		single, err := form.Get(value)
-		if single == nil || err != nil || isDone {
+		if single == nil || err != nil {
 			return single, err
 		}
 		if err := form.ReadBack(back, single); err != nil {
-			isDone = true
-			return single, t.unreadable(at, fmt.Sprintf("cannot be read back into a %v (%v); %s", typ, err, remedy))
+			return single, unreadable(typ, err, remedy)
 		} else if isPlain && !resembles(value, back, 0) {
-			isDone = true
-			t.warn(at, "does not return equal from %v; %s", single, remedy)
+			return single, changed(typ, remedy)
 		}
 		return single, nil
 	}

@@ -77,5 +77,7 @@ func TestSingleValuesAreReadBack(t *testing.T) {
 	url := filepath.Join(t.TempDir(), "dataset")
 	_, err := publish(t, url, holding(shortText{"teapot"}))
 	fails(t, err, hollowcast.ErrInvalid, "(too long); make Scan accept")
-	warns(t, url, "Holder.Value does not return equal from 0.29", holding(truncatedCents(29)))
+	succeeds(t, url, holding(truncatedCents(50)))
+	_, err = publish(t, url, holding(truncatedCents(29)))
+	fails(t, err, hollowcast.ErrInvalid, "Value: it would not return as an equal")
 }

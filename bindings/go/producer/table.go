@@ -99,9 +99,8 @@ func newTable(record reflect.Type, c *cycle) (*table, error) {
 	} else if len(t.key) == 0 && !own.hasNoKey && len(t.expected) == 0 {
 		return nil, invalid("%v needs a key: pass the option Key, give a field the tag hollowcast:\"key\", or a field _ hollowcast:\"nokey\"", typ)
 	}
-	t.warnOfOwnJSON(typ)
 	root, err := t.structure(typ, fields, t.name, place{})
-	if t.encode = required(root.encode); len(t.expected) > 0 {
+	if t.encode = required(readRecordBack(root.encode, typ)); len(t.expected) > 0 {
 		t.lines = ""
 	}
 	return t, err
@@ -159,13 +158,12 @@ func (t *table) structure(typ reflect.Type, fields []field, name string, at plac
 	if err := lost(typ, fields, name, at.column == "" && len(t.cycle.keys[typ]) == 0); err != nil {
 		return shape{}, err
 	}
-	t.warnOfEmbedded(typ, at)
 	if t.unmarshaler == nil && jsonfields.Implements[json.Unmarshaler](typ) {
 		t.unmarshaler = typ
 		defer func() { t.unmarshaler = nil }()
 	}
 	// A field may lead back to this struct.
-	t.structs[typ] = &shape{stored: "Struct(" + name + ")", encode: t.watchUnexported(object(fields), typ, at)}
+	t.structs[typ] = &shape{stored: "Struct(" + name + ")", encode: object(fields)}
 	lines, err := t.declare(typ, fields, at)
 	t.lines += "struct " + name + "\n" + lines
 	return *t.structs[typ], err
@@ -181,12 +179,10 @@ func (t *table) declare(owner reflect.Type, fields []field, parent place) (lines
 		}
 		if kind := jsonfields.Pointee(field.Type).Kind(); field.IsQuoted && !jsonfields.IsMarshaler(jsonfields.Pointee(field.Type)) && (kind <= reflect.Float64 || kind == reflect.String) {
 			value = shape{stored: "Text", encode: quoted(value.encode)}
-			if field.isKey {
-				t.warn(own, "is stored as text because of the option string in its tag json; look it up by that text, or remove the option")
-			}
 		}
-		if field.isKey && field.Type.Kind() == reflect.Interface {
-			t.warn(own, "is an interface, so a lookup needs its JSON text; give the key a concrete type")
+		if field.isKey && field.Type.Kind() == reflect.Interface && field.label != "json" {
+			return "", invalid("%s.%s is an interface, so a lookup of the key would need its JSON text; "+
+				`give it a concrete type, or accept that with the tag hollowcast:"key,json"`, t.name, own.column)
 		}
 		value.isOptional = value.isOptional || field.MayLack
 		fields[at].encode, lines = value.encode, lines+value.line(field.Name, field.tag)
@@ -217,11 +213,11 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		return shape{}, invalid("%s has the type %v, which contains itself; put a struct in between", t.name, typ)
 	case kind == reflect.Pointer:
 		inner, err := t.shape(typ.Elem(), at.within(""))
-		return shape{inner.stored, inner.label, true, nullable(indirect(t.notNull(inner.encode, at)))}, err
+		return shape{inner.stored, inner.label, true, nullable(indirect(checked(inner.encode, innerNull)))}, err
 	case typ == reflect.TypeFor[time.Time]():
 		label := cmp.Or(t.expected[at.column], at.label, "timestamp(ns,utc)")
 		if at.isKey && isWithoutZone(label) {
-			return text("timestamp(ns,utc)", t.watched(moment(label), at, zonedKey))
+			return text("timestamp(ns,utc)", checked(moment(label), zonedKey))
 		}
 		return text("timestamp(ns,utc)", moment(label))
 	case typ == reflect.TypeFor[time.Duration]():
@@ -237,22 +233,22 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 	case typ == reflect.TypeFor[hollowcast.UUID]():
 		return text("uuid", marshalText)
 	case typ == reflect.TypeFor[netip.Addr]():
-		return text("ip", t.watched(address, at, mappedAddress))
+		return text("ip", checked(address, mappedAddress))
 	case typ == reflect.TypeFor[netip.Prefix]():
 		return text("network", address)
 	case scalar.IsBareUUID(typ) && (at.label == "uuid" || at.label == "" && at.isKey && at.id.owner == t.record):
 		return text("uuid", bareUUID)
 	case kind == reflect.String && at.label == "uuid" && !jsonfields.IsMarshaler(typ):
-		return text("uuid", t.watched(plain[kind].encode, at, respelledUUID))
+		return text("uuid", checked(plain[kind].encode, respelledUUID))
 	}
 	if single, err := t.scalarShape(typ, at); err != nil || single.encode != nil {
 		return single, err
 	}
 	switch kind := typ.Kind(); {
 	case writesText(typ, at):
-		return text("", t.readBack(marshalText, typ, at, false))
+		return text("", readBack(marshalText, typ, at, false))
 	case kind == reflect.Interface || jsonfields.IsMarshaler(typ) || at.label == "json":
-		return text("json", t.readBack(marshalJSON, typ, at, true))
+		return text("json", readBack(marshalJSON, typ, at, true))
 	case kind == reflect.Slice && typ.Elem().Kind() == reflect.Uint8 && !jsonfields.IsMarshaler(typ.Elem()):
 		return shape{stored: "Data", label: at.label, encode: nullable(data)}, nil
 	case kind == reflect.Slice || kind == reflect.Array:
@@ -262,7 +258,7 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		name := t.nested(at.column[strings.LastIndexByte(at.column, '.')+1:] + "Entry")
 		value, err := t.shape(typ.Elem(), at.within("[].value"))
 		t.lines += "struct " + name + "\nfield key Text optional\n" + value.line("value", tag{references: at.references})
-		return shape{stored: "List(Struct(" + name + "))", label: "map", encode: nullable(entries(typ, t.mapKeys(typ.Key(), at), value.encode))}, err
+		return shape{stored: "List(Struct(" + name + "))", label: "map", encode: nullable(entries(typ, mapKeys(typ.Key(), at), value.encode))}, err
 	case t.structs[typ] != nil:
 		return *t.structs[typ], nil
 	case kind == reflect.Struct && !jsonfields.HidesAll(typ):
@@ -270,7 +266,7 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 	case plain[kind].encode != nil && strings.HasPrefix(t.expected[at.column], "duration(") && at.label != t.expected[at.column]:
 		return shape{}, invalid("%s.%s is a %v, but the generated code has %s; use a time.Duration, or state that unit in the tag hollowcast", t.name, at.column, typ, t.expected[at.column])
 	case plain[kind].encode != nil && readsItself(typ):
-		return shape{stored: plain[kind].stored, label: at.label, encode: t.readBack(plain[kind].encode, typ, at, false)}, nil
+		return shape{stored: plain[kind].stored, label: at.label, encode: readBack(plain[kind].encode, typ, at, false)}, nil
 	case plain[kind].encode != nil:
 		return shape{stored: plain[kind].stored, label: at.label, encode: plain[kind].encode}, nil
 	default:

@@ -116,7 +116,7 @@ func TestAReleasedDatasetKeepsItsTypes(t *testing.T) {
 	}
 	released()
 	same, err := producer.Publish(t.Context(), dataset.URL, producer.All(objects))
-	equal(t, []any{same.Changed, strings.Contains(same.Notes, "Object.PgInt4 keeps its stored type json"), err}, []any{false, true, nil})
+	equal(t, []any{same, err}, []any{producer.Result{Version: 1}, nil})
 	returnEqual(t, dataset, objects, []string{"PgText", "PgInt4", "PgUUID", "Decimal", "Apd", "Big", "Level", "Gofrs"})
 	dataset.Produce(producer.Delete[object]([]uuid.UUID{objects[0].ID}))
 	if output := released(); !strings.Contains(output, "(1 added, 0 removed, 0 changed), delta") {
