@@ -86,11 +86,11 @@ final class Annotations {
                         .noneMatch(field -> hasJpa(field, "Id") || hasJpa(field, "EmbeddedId"));
     }
 
-    private static boolean isGetter(Method method, String field) {
+    static boolean isGetter(Method method, String field) {
         return method.getName().equalsIgnoreCase("get" + field) || method.getName().equalsIgnoreCase("is" + field);
     }
 
-    private static Stream<Method> methods(Class<?> type) {
+    static Stream<Method> methods(Class<?> type) {
         try {
             return Stream.of(type.getDeclaredMethods());
         } catch (NoClassDefFoundError optionalDependency) {

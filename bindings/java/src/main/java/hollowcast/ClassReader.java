@@ -11,7 +11,7 @@ final class ClassReader {
     final Converters converters;
     final boolean likeHollow;
     final FieldWatch fieldWatch;
-    final Warnings warnings = new Warnings(Warnings::log);
+    final Warnings warnings = new Warnings();
     private final Map<List<Object>, Reading> fields = new ConcurrentHashMap<>();
     private final Set<String> unfilled;
 

@@ -29,7 +29,6 @@ final class Classes {
     final Map<Class<?>, Type> roots = new LinkedHashMap<>();
     private final ProducerBuilder options;
     private final StoredTypes stored;
-    private final Losses losses;
     private final Map<String, Type> objects = new LinkedHashMap<>();
     private final Map<String, JavaType> owners = new HashMap<>();
     private boolean hasHollowAnnotation;
@@ -47,17 +46,16 @@ final class Classes {
         }
     }
 
-    private Classes(ProducerBuilder options, StoredTypes stored, Warnings warnings, boolean likeHollow) {
+    private Classes(ProducerBuilder options, StoredTypes stored, boolean likeHollow) {
         this.options = options;
         this.stored = stored;
         this.likeHollow = likeHollow;
-        losses = new Losses(warnings);
     }
 
-    static Classes of(Collection<Class<?>> roots, ProducerBuilder options, StoredTypes stored, Warnings warnings) {
+    static Classes of(Collection<Class<?>> roots, ProducerBuilder options, StoredTypes stored) {
         boolean likeHollow = options.likeHollow != null ? options.likeHollow
-                : new Classes(options, stored, warnings, false).findsHollowAnnotation(roots);
-        var classes = new Classes(options, stored, warnings, likeHollow);
+                : new Classes(options, stored, false).findsHollowAnnotation(roots);
+        var classes = new Classes(options, stored, likeHollow);
         roots.forEach(root -> classes.roots.put(root, classes.root(root)));
         roots.forEach(classes::checkRoot);
         var tables = new LinkedHashSet<>(classes.roots.values());
@@ -87,7 +85,7 @@ final class Classes {
         } catch (IllegalArgumentException refused) {
             // Hollow's rules take more classes, so they may reach an annotation behind the refused field.
             return hasHollowAnnotation || !likeHollow
-                    && new Classes(options, stored, losses.warnings(), true).findsHollowAnnotation(classes);
+                    && new Classes(options, stored, true).findsHollowAnnotation(classes);
         }
     }
 
@@ -100,8 +98,11 @@ final class Classes {
             throw new IllegalArgumentException(root.getName() + " has no key; name its fields with @PrimaryKey or"
                     + " the builder's key, or name none there for records that are never looked up by a key");
         } else if (!options.types.contains(root)) {
-            Annotations.lineage(root).skip(1).filter(this::mayHaveRecords).findFirst()
-                    .ifPresent(parent -> losses.separateType(root, parent));
+            Annotations.lineage(root).skip(1).filter(this::mayHaveRecords).findFirst().ifPresent(parent -> {
+                throw new IllegalArgumentException(root.getName() + " would be a type of its own, so readers of "
+                        + parent.getSimpleName() + " would not find its records; if that is intended, pass the class"
+                        + " to the builder's types");
+            });
         }
     }
 
@@ -171,29 +172,46 @@ final class Classes {
         for (Property property : likeHollow ? owner.properties() : owner.declaredProperties()) {
             String name = property.name();
             Place place = outer.then(owner.raw().getName() + "." + name, name);
-            if (Annotations.isTransient(owner, property) && !type.key.contains(name)) {
-                if (!stored.hasField(outer.path, type.name, name)) {
-                    continue;
-                }
-                losses.warnings().once(place + " is published in spite of @Transient, because the dataset has the"
-                        + " field; to stop that, add the keyword transient");
-            }
-            if (!property.field().trySetAccessible()) {
+            if (!isPublished(type, owner, property, outer)) {
+                continue;
+            } else if (!property.field().trySetAccessible()) {
                 throw new IllegalArgumentException(outer + ": cannot read " + place + "; give the builder a converter,"
                         + " make the field transient, or open its package to the module hollowcast");
             } else if (type.members.stream().anyMatch(member -> member.name().equals(name))) {
                 throw new IllegalArgumentException(place + " is also a field of "
                         + property.field().getDeclaringClass().getName() + "; rename one, or make it transient");
             }
-            new KotlinFields(losses.warnings(), options.converters).checkType(property, place.text, null);
+            new KotlinFields(options.converters).checkType(property, place.text, null);
             type.add(member(property, place));
         }
         if (owner.raw().isEnum()) {
             type.add(Scalars.member("_name", owner.raw(), null, self -> self, likeHollow));
         } else if (owner.isOfJdk() && type.members.isEmpty()) {
-            losses.warnings().once(outer + " is stored empty, as Hollow stores a " + owner.raw().getName()
-                    + "; give the builder a converter");
+            throw new IllegalArgumentException(outer + " would be stored empty, as Hollow stores a "
+                    + owner.raw().getName() + "; give the builder a converter, or make the field transient");
         }
+    }
+
+    /** Leaves out a new field with {@code @Transient}, and refuses any other field that an annotation hides. */
+    private boolean isPublished(Type type, JavaType owner, Property property, Place outer) {
+        String name = property.name();
+        if (Annotations.lineage(owner.raw()).anyMatch(parent -> options.included.contains(List.of(parent, name)))) {
+            return true;
+        }
+        boolean isTransient = Annotations.isTransient(owner, property) && !type.key.contains(name);
+        if (isTransient && !stored.hasField(outer.path, type.name, name)) {
+            return false;
+        }
+        Optional<String> obstacle = isTransient ? Optional.of("@Transient, but the dataset has the field")
+                : HiddenFields.annotation(owner, property).map(mark -> mark + ", but would reach all consumers");
+        if (obstacle.isPresent() && !options.isForTests) {
+            throw new IllegalArgumentException(owner.raw().getName() + "." + name + " has " + obstacle.get()
+                    + "; to leave it out, "
+                    + (owner.raw().isRecord() ? "use a record without it" : "add the keyword transient")
+                    + ", or to publish it, call the builder's includeField(" + owner.raw().getSimpleName()
+                    + ".class, \"" + name + "\")");
+        }
+        return true;
     }
 
     private Member member(Property property, Place place) {
@@ -223,8 +241,7 @@ final class Classes {
         Type type = type(source.type, typeName, field, place);
         boolean isWrapper = !likeHollow && objects.get(type.name) == type && type.key.isEmpty()
                 && Scalar.of(type) != null;
-        return Member.reference(name, type,
-                isWrapper ? losses.watchWrapper(type, place.text, source.getter) : source.getter);
+        return Member.reference(name, type, isWrapper ? Losses.guardWrapper(type, source.getter) : source.getter);
     }
 
     /** The type and the getter of what is stored for a field. */
@@ -234,8 +251,8 @@ final class Classes {
         Converter own = options.converters.forClass(declared.raw());
         JavaType type = own == null ? declared : JavaType.of(own.stored);
         Function<Object, Object> value = own == null ? getter : getter.andThen(own::write);
-        // A converter is the remedy for a lost scale, but what it returns may still be of a subclass.
-        value = own != null && type.isOfJdk() ? value : losses.watch(type, place.text, value);
+        // A converter is the remedy for a lost comparator, but what it returns may still be of a subclass.
+        value = own != null && type.isOfJdk() ? value : Losses.guard(type, place.text, value);
         Converter builtIn = hollowFields(type.raw()) != null ? null : JdkValues.CONVERTERS.forClass(type.raw());
         return builtIn == null ? new Source(type, value)
                 : new Source(JavaType.of(builtIn.stored), value.andThen(builtIn::write));

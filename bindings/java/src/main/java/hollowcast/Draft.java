@@ -25,7 +25,6 @@ final class Draft {
     private final Map<Place, Change> changes = new ConcurrentHashMap<>();
     private final AtomicInteger running = new AtomicInteger();
     private final Collection<Class<?>> knownRoots;
-    private final Warnings warnings;
     private final StoredTypes stored;
     /** The outlines of the large referenced objects that a complete cycle has written. */
     private final Fingerprints outlines = new Fingerprints();
@@ -40,9 +39,12 @@ final class Draft {
     /** Why a record changes. A change does not replace one with a later constant. */
     private enum Cause { STUB, REFERENCE, CALL }
 
-    /** Without a line, it removes the record. {@code stamp} is that of {@link Visit}. */
-    private record Change(byte[] line, Cause cause, long stamp) {
-        static final Change REMOVAL = new Change(null, Cause.CALL, 0);
+    /**
+     * Without a line, it removes the record. {@code stamp} is that of {@link Visit}. A doubtful change comes from a
+     * referenced object that may be a stub.
+     */
+    private record Change(byte[] line, Cause cause, long stamp, boolean isDoubtful) {
+        static final Change REMOVAL = new Change(null, Cause.CALL, 0, false);
     }
 
     private record Found(Type type, Object object) { }
@@ -72,10 +74,9 @@ final class Draft {
         boolean visit(Visit visit) throws IOException;
     }
 
-    Draft(Collection<Class<?>> knownRoots, ProducerBuilder options, Warnings warnings, Workspace workspace) {
+    Draft(Collection<Class<?>> knownRoots, ProducerBuilder options, Workspace workspace) {
         this.knownRoots = knownRoots;
         this.options = options;
-        this.warnings = warnings;
         this.workspace = workspace;
         stored = new StoredTypes(
                 () -> Optional.of(new PublishCommand(options, arguments, workspace).storedTypes()));
@@ -93,12 +94,15 @@ final class Draft {
             Change known = changes.get(place);
             if (visit.isImplied && known != null && (known.cause == Cause.CALL || known.stamp == visit.stamp())) {
                 return false;
-            } else if (visit.isImplied && Stubs.isStub(visit.found.type, visit.found.object, warnings)) {
+            }
+            Stubs.Verdict verdict = visit.isImplied ? Stubs.judge(visit.found.type, visit.found.object) : null;
+            if (verdict == Stubs.Verdict.STUB) {
                 byte[] line = visit.out.of(visit.target.stubPrinter(), visit.found.object);
-                return change(place, new Change(line, Cause.STUB, visit.stamp()));
+                return change(place, new Change(line, Cause.STUB, visit.stamp(), false));
             }
             Cause cause = visit.isImplied ? Cause.REFERENCE : Cause.CALL;
-            return visited.add(place) && change(place, new Change(visit.line(), cause, visit.stamp()));
+            return visited.add(place)
+                    && change(place, new Change(visit.line(), cause, visit.stamp(), verdict == Stubs.Verdict.DOUBT));
         }));
     }
 
@@ -157,6 +161,12 @@ final class Draft {
         // A stub must be merged, and the program takes only one kind of file. Merging all fields replaces them.
         boolean hasStub = changes.values().stream().anyMatch(change -> change.cause == Cause.STUB);
         for (var entry : changes.entrySet()) {
+            if (entry.getValue().isDoubtful) {
+                Place place = entry.getKey();
+                throw new IllegalArgumentException("the referenced " + place.type + " " + place.key.strip()
+                        + " has nothing but its key and zeros or empty collections, which would replace its stored"
+                        + " record; refer to the complete object, or if it is complete, add it to the cycle itself");
+            }
             byte[] line = entry.getValue().line;
             workspace.file(line == null ? "delete" : hasStub ? "merge" : "upsert", entry.getKey().type)
                     .add(line == null ? entry.getKey().key.getBytes(UTF_8) : line);
@@ -229,12 +239,12 @@ final class Draft {
 
     private synchronized Classes learn(Class<?> type) {
         if (classes == null) {
-            classes = Classes.of(knownRoots, options, stored, warnings);
+            classes = Classes.of(knownRoots, options, stored);
         }
         if (!classes.roots.containsKey(type)) {
             var all = new ArrayList<>(classes.roots.keySet());
             all.add(type);
-            Classes more = Classes.of(all, options, stored, warnings);
+            Classes more = Classes.of(all, options, stored);
             if (more.likeHollow != classes.likeHollow && all.size() > 1) {
                 throw new IllegalArgumentException(type.getName() + " has annotations of Hollow, but the classes before"
                         + " it have none; call the builder's likeHollow, or pass all classes to its types");

@@ -22,6 +22,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.BitSet;
 import java.util.Currency;
+import java.util.Date;
 import java.util.Locale;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -62,8 +63,21 @@ final class JdkValues {
 
     private JdkValues() { }
 
+    /** Returns the instant of a Date. A java.sql.Date is a day, so it gets midnight in UTC whatever the zone is. */
+    static Instant instant(Date date) {
+        return HAS_SQL && Sql.isDay(date) ? Sql.midnight(date) : Instant.ofEpochMilli(date.getTime());
+    }
+
     /** Is loaded only if the module is there. */
     private static final class Sql {
+        static boolean isDay(Date date) {
+            return date instanceof java.sql.Date;
+        }
+
+        static Instant midnight(Date day) {
+            return ((java.sql.Date) day).toLocalDate().atStartOfDay().toInstant(ZoneOffset.UTC);
+        }
+
         static Stream<Converter> converters() {
             return Stream.of(Converter.of(Timestamp.class, Instant.class, Timestamp::toInstant, Timestamp::from),
                     Converter.of(java.sql.Date.class, LocalDate.class, java.sql.Date::toLocalDate,

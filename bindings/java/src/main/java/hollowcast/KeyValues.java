@@ -96,7 +96,7 @@ final class KeyValues {
             return date.getTime();
         } else if (value instanceof Date date && type.natural() == Instant.class
                 && (type.logical().label().contains("(ms") || !value.getClass().getName().endsWith(".Timestamp"))) {
-            return Instant.ofEpochMilli(date.getTime());
+            return JdkValues.instant(date);
         } else if (value instanceof ZoneId zone && !type.isInteger()) {
             return zone.getId();
         }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Finds the fields of Kotlin classes that would not get the values which their source code suggests. */
-record KotlinFields(Warnings warnings, Converters converters) {
+record KotlinFields(Converters converters) {
     private static final String DURATION = "kotlin.time.Duration";
     private static final Set<String> UNSIGNED_LONGS = Set.of("kotlin.ULong", "kotlin.ULongArray");
     private static final Pattern UNSIGNED = Pattern.compile("kotlin\\.U(Byte|Short|Int|Long)(Array)?");
@@ -46,7 +46,7 @@ record KotlinFields(Warnings warnings, Converters converters) {
     }
 
     /** Warns of the fields that are not among {@code read}, if no constructor will give them their initial values. */
-    void checkSkippedConstructor(Class<?> type, Set<Field> read) {
+    static void checkSkippedConstructor(Class<?> type, Set<Field> read, Warnings warnings) {
         Annotations.lineage(type).filter(owner -> Annotations.kotlin(owner) != null && skipsConstructor(type))
                 .flatMap(owner -> Stream.of(owner.getDeclaredFields()))
                 .filter(field -> !read.contains(field) || field.getName().endsWith("$delegate"))

@@ -39,7 +39,7 @@ final class Planner {
     Planner(ClassReader reader, State state) {
         this.reader = reader;
         this.state = state;
-        kotlin = new KotlinFields(reader.warnings, reader.converters);
+        kotlin = new KotlinFields(reader.converters);
         likeHollow = reader.likeHollow;
     }
 
@@ -67,7 +67,7 @@ final class Planner {
                 read.add(property.field());
             }
         }
-        kotlin.checkSkippedConstructor(type.raw(), read);
+        KotlinFields.checkSkippedConstructor(type.raw(), read, reader.warnings);
         plan.complete();
         return plan;
     }
@@ -172,7 +172,7 @@ final class Planner {
             throw new IllegalArgumentException(place + " is stored as " + stored + ", which is not the " + only.name()
                     + " of a " + type.raw().getName() + "; if the class only wraps that value, name its field value");
         }
-        kotlin.checkSkippedConstructor(type.raw(), Set.of(only.field()));
+        KotlinFields.checkSkippedConstructor(type.raw(), Set.of(only.field()), reader.warnings);
         return ObjectPlan.wrapper(type.raw(), only, property(only, slot, stored, place));
     }
 

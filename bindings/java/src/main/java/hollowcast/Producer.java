@@ -21,7 +21,6 @@ import java.util.List;
 public final class Producer {
     private final ProducerBuilder options;
     private final Object turn = new Object();
-    private final Warnings warnings;
     /** The classes of the builder and of all cycles so far. */
     private Collection<Class<?>> roots;
 
@@ -34,7 +33,6 @@ public final class Producer {
 
     Producer(ProducerBuilder options) {
         this.options = options;
-        warnings = new Warnings(options.warningListener);
         roots = options.types;
     }
 
@@ -45,7 +43,7 @@ public final class Producer {
 
     /**
      * Replaces the records of all types that this producer knows: those of {@link ProducerBuilder#types}, of its cycles
-     * so far, and those that they refer to. Other types of the dataset stay as they are, with a warning.
+     * so far, and those that they refer to. Other types of the dataset stay as they are.
      *
      * @return the new version, or the old one if no record has changed
      * @throws RefusedException if checks refuse the version
@@ -64,7 +62,7 @@ public final class Producer {
     private long run(Populator<Draft> populator, boolean isIncremental) {
         synchronized (turn) {
             try (var workspace = new Workspace(options.stateDirectory)) {
-                var draft = new Draft(roots, options, warnings, workspace);
+                var draft = new Draft(roots, options, workspace);
                 try {
                     populator.populate(draft);
                 } catch (RuntimeException | InterruptedException failure) {

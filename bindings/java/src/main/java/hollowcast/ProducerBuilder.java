@@ -3,6 +3,7 @@ package hollowcast;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,8 @@ public final class ProducerBuilder {
     final Set<Class<?>> types = new LinkedHashSet<>();
     final Map<Class<?>, List<String>> keys = new HashMap<>();
     final Map<Class<?>, String> typeNames = new HashMap<>();
+    /** The class and the name of each field of {@link #includeField}. */
+    final Set<List<Object>> included = new HashSet<>();
     final List<String> arguments = new ArrayList<>();
     Converters converters = Converters.NONE;
     java.util.function.Consumer<String> warningListener = Warnings::log;
@@ -23,6 +26,8 @@ public final class ProducerBuilder {
     Path program;
     /** The schema of generated code, which {@link TestDataset} prefers to that of the classes. */
     Expectation like;
+    /** A {@link TestDataset} has no consumers from which a field must be hidden. */
+    boolean isForTests;
 
     ProducerBuilder(String url) {
         this.url = Objects.requireNonNull(url);
@@ -47,6 +52,22 @@ public final class ProducerBuilder {
     }
 
     /**
+     * Publishes a field in spite of an annotation such as {@code @JsonIgnore} or {@code @Transient}, also in the
+     * subclasses of its class.
+     *
+     * @throws IllegalArgumentException if the class has no such field, or only a static or transient one
+     */
+    public ProducerBuilder includeField(Class<?> type, String field) {
+        List<String> fields = JavaType.of(type).declaredProperties().stream().map(JavaType.Property::name).toList();
+        if (!fields.contains(field)) {
+            throw new IllegalArgumentException(type.getName() + " has no field " + field + " that can be published;"
+                    + " name one of " + fields);
+        }
+        included.add(List.of(type, field));
+        return this;
+    }
+
+    /**
      * Sets whether objects are stored as Netflix Hollow and the bridge store them, which continues a bridged dataset.
      * By default they are if one of the classes has an annotation of Hollow.
      */
@@ -61,7 +82,7 @@ public final class ProducerBuilder {
         return this;
     }
 
-    /** Passes warnings to a listener instead of the logger {@code hollowcast}. Any thread of a cycle may call it. */
+    /** Passes warnings to a listener instead of the logger {@code hollowcast}. */
     public ProducerBuilder onWarning(java.util.function.Consumer<String> listener) {
         warningListener = Objects.requireNonNull(listener);
         return this;
@@ -178,6 +199,8 @@ public final class ProducerBuilder {
         copy.arguments.addAll(arguments);
         copy.likeHollow = likeHollow;
         copy.like = like;
+        copy.isForTests = isForTests;
+        copy.included.addAll(included);
         copy.types.addAll(types);
         copy.converters = converters;
         copy.warningListener = warningListener;
@@ -191,7 +214,7 @@ public final class ProducerBuilder {
 
     private IllegalArgumentException refusal(StoredTypes stored) {
         try {
-            Classes.of(types, this, stored, new Warnings(message -> { }));
+            Classes.of(types, this, stored);
             return null;
         } catch (IllegalArgumentException refusal) {
             return refusal;

@@ -96,7 +96,7 @@ final class Scalars {
             Logical logical = Logical.of(label);
             stored = type == Duration.class ? "Int64" : "Text";
             convert = value -> value instanceof Duration duration ? (Object) nanos(duration)
-                    : logical.spell(value instanceof Date date ? Instant.ofEpochMilli(date.getTime()) : value);
+                    : logical.spell(value instanceof Date date ? JdkValues.instant(date) : value);
         } else {
             return null;
         }

@@ -8,32 +8,27 @@ import java.util.Map;
 
 /** Recognises an object that has only its key, such as {@code new Category(7)}, and so stands for a stored record. */
 final class Stubs {
+    /** Without a null among them, zeros and empty collections may also be the values of a complete record. */
+    enum Verdict { COMPLETE, STUB, DOUBT }
+
     private Stubs() { }
 
     static boolean isInKey(Type type, Member member) {
         return type.key.stream().anyMatch(path -> path.replace("!", "").split("\\.")[0].equals(member.name()));
     }
 
-    /** Warns whenever it has to guess. Without a null, zeros and empty collections are taken as values. */
-    static boolean isStub(Type type, Object object, Warnings warnings) {
+    static Verdict judge(Type type, Object object) {
         var values = new ArrayList<>();
         for (Member member : type.members) {
             if (!isInKey(type, member)) {
                 Object value = member.getter().apply(object);
                 if (!isBlank(value)) {
-                    return false;
+                    return Verdict.COMPLETE;
                 }
                 values.add(value);
             }
         }
-        boolean isStub = values.contains(null);
-        if (!values.isEmpty()) {
-            warnings.once("a referenced " + type.name + " has nothing but its key" + (isStub
-                    ? ", so its stored record is kept; to clear that record, add the object itself"
-                    : " and zeros or empty collections, which replace its stored record; if that is not intended,"
-                            + " refer to the complete object"));
-        }
-        return isStub;
+        return values.isEmpty() ? Verdict.COMPLETE : values.contains(null) ? Verdict.STUB : Verdict.DOUBT;
     }
 
     private static boolean isBlank(Object value) {

@@ -141,6 +141,7 @@ public final class TestDataset implements AutoCloseable {
 
     private TestDataset publish(ProducerBuilder producer, Collection<?> objects) {
         producer.converters = converters;
+        producer.isForTests = true;
         producer.like = hasDeparted ? null : expected;
         objects.forEach(object -> producer.types(object.getClass()));
         producer.stateDirectory(Path.of(stateDirectory())).allowShrink().allowMissing().build()

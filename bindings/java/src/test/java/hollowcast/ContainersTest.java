@@ -13,7 +13,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
-/** A collection returns as it was published, or the producer warns. */
+/** A collection returns as it was published, or it is refused. */
 @SuppressWarnings("serial")
 class ContainersTest extends Fixture {
     static final class Tags extends ArrayList<String> {
@@ -52,15 +52,33 @@ class ContainersTest extends Fixture {
     }
 
     @Test
-    void aLostComparatorAndAnUnreadableClassGetAWarning() {
+    void aLostComparatorOrFieldIsRefused() {
+        @PrimaryKey("id")
+        record Page(int id, List<Map<String, String>> headers) { }
+        class Listing extends ArrayList<String> {
+            int total;
+        }
+        @PrimaryKey("id")
+        record Search(int id, Listing results) { }
+
+        rejects("Page.headers: a comparator cannot be stored",
+                () -> builder().build().runCycle(cycle -> cycle.add(new Page(1, List.of(new Headers())))));
+        rejects("without the field total", () -> builder().types(Search.class).build());
+    }
+
+    @Test
+    void aCollectionThatReadersCannotBuildIsStoredForOtherClasses() {
         record Point(int x, int y) { }
         @PrimaryKey("id")
-        record Page(int id, List<Map<String, String>> headers, SortedSet<Point> points, Sized lines) { }
+        record Page(int id, SortedSet<Point> points, Sized lines) { }
+        record Lines(List<String> lines) { }
 
-        builder().build().runCycle(cycle -> cycle.add(new Page(1, List.of(new Headers()), null, new Sized(1))));
-        contains("Page.headers is stored without its comparator", warnings);
-        contains("Point is not Comparable", warnings);
-        contains("Sized, which has no constructor", warnings);
-        rejects("Page.points cannot be read as a SortedSet", () -> dataset.open().state().table(Page.class).get(1));
+        var page = new Page(1, null, new Sized(1));
+        page.lines.add("first");
+        builder().build().runCycle(cycle -> cycle.add(page));
+        State state = dataset.open().state();
+        rejects("Page.points cannot be read as a SortedSet", () -> state.table(Page.class).get(1));
+        assertEquals(List.of("first"), state.table("Page", Lines.class).get(1).lines);
+        assertEquals(List.of(), warnings);
     }
 }

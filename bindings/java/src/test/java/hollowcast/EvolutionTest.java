@@ -14,8 +14,8 @@ import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.TimeZone;
 import java.util.logging.Logger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Annotations, renames and subclasses never lose or invent a value in silence. */
@@ -72,8 +72,13 @@ class EvolutionTest extends Fixture {
 
         builder().typeName(Plain.class, "Article").build()
                 .runCycle(cycle -> cycle.add(new Plain(1, new Label(5, "x"), 9)));
-        assertEquals(1, builder().build().runCycle(cycle -> cycle.add(new Article(1, new Brand(), 9))));
-        contains("Article.views is published in spite of @Transient", warnings);
+        Producer.Populator<Cycle> articles = cycle -> cycle.add(new Article(1, new Brand(), 9));
+        ProducerBuilder producer = builder();
+        rejects("Brand.cache has @Transient, but the dataset has the field", () -> producer.build().runCycle(articles));
+        producer.includeField(Brand.class, "cache");
+        rejects("includeField(Article.class, \"views\")", () -> producer.build().runCycle(articles));
+        assertEquals(1, producer.includeField(Article.class, "views").build().runCycle(articles));
+        assertEquals(List.of(), warnings);
     }
 
     @Test
@@ -205,30 +210,41 @@ class EvolutionTest extends Fixture {
     }
 
     @Test
-    void whatWillNotReturnEqualGetsOneWarning() {
+    void whatWouldBeStoredOnlyInPartIsRefused() {
         record Name(String value) { }
         @PrimaryKey({ })
         record Offer(List<Product> products, BigDecimal price, Date at, Name name) { }
 
-        Producer producer = builder().allowShrink().build();
-        producer.runCycle(cycle -> cycle.add(
-                new Offer(List.of(new Product()), BigDecimal.TEN, new Timestamp(1), new Name(""))));
+        Producer producer = builder().build();
+        var whole = new Offer(List.of(new Product() { }), new BigDecimal("1.50"), new Timestamp(1), new Name(""));
+        producer.runCycle(cycle -> cycle.add(whole));
+        Map.of("Lamp would be a type of its own", new Lamp(),
+                "as a Product without [watts]", new Offer(List.of(new Product(), new Lamp()), null, null, null),
+                "Offer.at: a Date would keep only",
+                new Offer(null, null, Timestamp.from(Instant.ofEpochSecond(0, 1)), null),
+                "Offer.name: a Name whose value is null", new Offer(null, null, null, new Name(null)))
+                .forEach((reason, object) -> rejects(reason, () -> producer.runCycle(cycle -> cycle.add(object))));
+        assertEquals(2, builder().types(Lamp.class).build().runCycle(
+                cycle -> List.of(whole, new Lamp()).forEach(cycle::add)));
         assertEquals(List.of(), warnings);
-        producer.runCycle(cycle -> Stream.of(new Lamp(), new Offer(List.of(new Lamp(), new Lamp()),
-                new BigDecimal("1.50"), Timestamp.from(Instant.ofEpochSecond(0, 1)), new Name(null)))
-                .forEach(cycle::add));
-        List<String> expected = List.of("Lamp is stored as a type of its own", "as a Product without [watts]",
-                "1.50 is read back as 1.5;", "Offer.at holds a java.sql.Timestamp", "Offer.name holds a Name");
-        expected.forEach(part -> contains(part, warnings));
-        assertEquals(expected.size(), warnings.size(), warnings::toString);
     }
 
     @Test
-    void aDayInAFieldOfInstantsGetsAWarning() {
-        @PrimaryKey("id")
-        record Delivery(int id, Date day) { }
+    void aDayInAFieldOfInstantsIsTheSameInEachTimeZone() throws Exception {
+        @PrimaryKey("day")
+        record Delivery(Date day) { }
 
-        builder().build().runCycle(cycle -> cycle.add(new Delivery(1, java.sql.Date.valueOf("2026-03-04"))));
-        contains("Delivery.day holds a java.sql.Date", warnings);
+        TimeZone before = TimeZone.getDefault();
+        try {
+            for (String zone : List.of("Pacific/Auckland", "America/St_Johns")) {
+                TimeZone.setDefault(TimeZone.getTimeZone(zone));
+                var day = java.sql.Date.valueOf("2026-03-04");
+                assertEquals(1, builder().build().runCycle(cycle -> cycle.add(new Delivery(day))));
+                assertEquals(Instant.parse("2026-03-04T00:00:00Z"),
+                        dataset.open().state().table(Delivery.class).get(day).day.toInstant());
+            }
+        } finally {
+            TimeZone.setDefault(before);
+        }
     }
 }

@@ -142,7 +142,22 @@ class GraphTest extends Fixture {
                 new Book(2, new Shelf(2, null)), new Book(3, new LazyShelf())).forEach(changes::add));
         assertEquals(List.of("1 kept", "2 null", "7 loaded"), dataset.open().state().table(Book.class)
                 .getMany(List.of(1, 2, 3)).stream().map(book -> book.shelf.id + " " + book.shelf.name).toList());
-        contains("Shelf has nothing but its key", warnings);
+    }
+
+    @Test
+    void aReferenceThatMayBeAStubIsRefusedUntilItsObjectIsAdded() {
+        @PrimaryKey("id")
+        record Stock(int id, int count) { }
+        @PrimaryKey("id")
+        record Order(int id, Stock stock) { }
+
+        dataset.publish(List.of(new Order(1, new Stock(7, 5))));
+        var order = new Order(2, new Stock(7, 0));
+        rejects("the referenced Stock {\"id\":7} has nothing but its key",
+                () -> builder().build().runIncrementalCycle(changes -> changes.add(order)));
+        assertEquals(2, builder().build().runIncrementalCycle(
+                changes -> List.of(order, order.stock).forEach(changes::add)));
+        assertEquals(0, dataset.open().state().table(Stock.class).get(7).count);
     }
 
     @Test
