@@ -204,6 +204,9 @@ def _pydantic_members(cls: Any, is_read: bool) -> abc.Iterator[Member]:
             names = aliases
         if _is_model(cls) or cls.__dataclass_fields__[attribute].init:
             _refuse_decoders(field.metadata, place)
+            if not (is_read or field.exclude) and getattr(field, "exclude_if", None):
+                advice = "set exclude=True, or publish a model without the condition"
+                raise InvalidError(f"{place} has exclude_if, but all its values would be published: {advice}")
             hint = _Hints(place, is_read, is_validated=is_read).of_field(field.annotation)
             read = tuple(dict.fromkeys(names))
             has_default, least = not field.is_required(), _min_length(cls, attribute, field)

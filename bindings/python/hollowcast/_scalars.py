@@ -163,13 +163,42 @@ def writer(hint: Hint, stored: Stored) -> Convert:
         case "date" | "timestamp" | "time":
             return lambda value: checked(hint.type, value).isoformat()
         case "json":
-            return lambda value: json.loads(json.dumps(value, allow_nan=False))
+            return _write_json
+        case "ip":
+            return lambda value: _write_address(checked(hint.type, value))
     return lambda value: str(checked(hint.type, value))
 
 
 def _write_float(value: Any) -> float | str:
     number = value if type(value) is float else float(checked(Real, value))
+    if number != value and isinstance(value, Integral):
+        raise ValueError(f"a float would round {value}; declare it as int")
     return number if math.isfinite(number) else json.dumps(number)
+
+
+def _write_json(value: Any) -> Any:
+    written = json.loads(json.dumps(value, allow_nan=False))
+    if written != value:
+        _check_keys(value)
+    return written
+
+
+def _check_keys(value: Any) -> None:
+    """JSON would turn each key into a string, so that `1` is not found again and may replace `"1"`."""
+    if isinstance(value, dict):
+        for key, member in value.items():
+            if not isinstance(key, str):
+                raise TypeError(f"the key {key!r} would return as a string: convert it, or declare its type")
+            _check_keys(member)
+    elif isinstance(value, list | tuple):
+        for element in value:
+            _check_keys(element)
+
+
+def _write_address(value: ipaddress.IPv4Address | ipaddress.IPv6Address) -> str:
+    if isinstance(value, ipaddress.IPv6Address) and value.ipv4_mapped:
+        raise ValueError(f"{value} would return as an IPv4Address: pass its ipv4_mapped")
+    return str(value)
 
 
 def _write_decimal_as(number_type: Convert, value: Any) -> Any:
@@ -181,7 +210,8 @@ def _write_decimal_as(number_type: Convert, value: Any) -> Any:
 
 def _write_duration(unit: str, value: Any) -> int:
     microseconds: int = checked(timedelta, value) // timedelta(microseconds=1)
-    count, rest = divmod(1000 * microseconds, _NANOSECONDS[unit])
+    # A Timedelta of pandas also has nanoseconds.
+    count, rest = divmod(1000 * microseconds + getattr(value, "nanoseconds", 0), _NANOSECONDS[unit])
     if rest:
         raise ValueError(f"{value} is finer than the stored duration({unit}): round it")
     return count

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 from uuid import UUID
 
+import pandas as pd
 import pydantic
 import pytest
 
@@ -273,6 +274,24 @@ def test_a_class_cannot_publish_an_omitted_column(publish_json):
         with pytest.raises(InvalidError, match=f"omits the column {column} of Item"):
             hollowcast.publish("items", [item], **options)
     assert hollowcast.publish("items", [dataclass_of(id=int, offers=list[public])(1, [])]).published
+
+
+@pytest.mark.parametrize(
+    ("annotation", "good", "bad", "reason"),
+    [
+        (float, 2**53, 2**53 + 1, "a float would round 9007199254740993"),
+        (Any, [{"1": "a"}], [{"1": "a", 1: "b"}], "the key 1 would return as a string"),
+        (IPv6Address, IPv6Address("::1"), IPv6Address("::ffff:10.0.0.1"), "would return as an IPv4Address"),
+        (timedelta, pd.Timedelta(-2000), pd.Timedelta(-1500), "finer than the stored duration"),
+        (date, date(2026, 3, 4), datetime(2026, 3, 4, 10, tzinfo=timezone.utc), "2026-03-04T10"),
+    ],
+)
+def test_a_value_that_would_return_changed_is_refused(annotation, good, bad, reason):
+    cls = dataclass_of(id=int, value=annotation)
+    hollowcast.publish("items", [cls(1, good)], key="id")
+    with pytest.raises(InvalidError, match=reason):
+        hollowcast.publish("items", [cls(1, bad)])
+    assert hollowcast.open("items")[cls][1].value == good
 
 
 def test_bad_objects_publish_nothing():

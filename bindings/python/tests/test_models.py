@@ -253,3 +253,14 @@ def test_a_strict_union_gets_the_class_of_the_logical_type(annotation, value, co
     cls = create_model("Item", __config__={"strict": True}, value=annotation)
     publish({"value": value}, columns={"value": column})
     assert hollowcast.open("items", require=cls)[cls][1].value == expected
+
+
+def test_a_field_that_is_excluded_by_a_condition_is_refused():
+    class Item(pydantic.BaseModel):
+        id: int
+        mail: str = Field(exclude_if=lambda mail: mail.endswith(".internal"))
+
+    with pytest.raises(InvalidError, match="Item.mail has exclude_if"):
+        hollowcast.publish("items", [Item(id=1, mail="ada@shop.internal")], key="id")
+    publish({"mail": "ada@example.com"})
+    assert hollowcast.open("items")[Item][1].mail == "ada@example.com"
