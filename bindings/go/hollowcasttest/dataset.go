@@ -102,7 +102,7 @@ func (d *Dataset) Produce(options ...producer.Option) *Dataset {
 	d.test.Helper()
 	own := []producer.Option{
 		producer.StateDirectory(d.stateDirectory), producer.Like(d.expected), producer.AllowShrink(), producer.AllowEmpty(),
-		producer.AllowMissing(),
+		producer.AllowMissing("*"), producer.Arguments("--new-type"),
 	}
 	if _, err := producer.Publish(d.test.Context(), d.URL, append(own, options...)...); err != nil {
 		d.test.Fatalf("cannot publish: %v", err)
@@ -135,7 +135,7 @@ func (d *Dataset) declarations() string {
 func (d *Dataset) run(input *input, arguments []string) error {
 	program := cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast")
 	publish := exec.CommandContext(d.test.Context(), program, "publish", d.URL, "-", "--format", "jsonl",
-		"--state-dir", d.stateDirectory, "--allow-shrink", "--allow-empty", "--allow-missing", "--new-type", "--widen")
+		"--state-dir", d.stateDirectory, "--allow-shrink", "--allow-empty", "--allow-missing=*", "--new-type", "--widen")
 	publish.Args, publish.Stdin = append(publish.Args, arguments...), strings.NewReader(input.lines.String())
 	if output, err := publish.CombinedOutput(); err != nil {
 		return fmt.Errorf("cannot publish: %w\n%s", err, output)

@@ -71,16 +71,27 @@ func NoOverlap(fields string) Option { return flag("--no-overlap=" + fields) }
 // NoDangling refuses references to records that do not exist.
 func NoDangling() Option { return flag("--no-dangling") }
 
-// AllowShrink allows [All] to remove more than half of the keys of a type.
+// AllowShrink allows [All] to remove more than 10 % of the keys of a type, and more than five.
 func AllowShrink() Option { return flag("--allow-shrink") }
 
 // AllowEmpty allows [All] to remove all records of a type, and a first version without records.
 func AllowEmpty() Option { return flag("--allow-empty") }
 
-// AllowMissing allows structs to lack stored numbers and bools that cannot be null, as HOLLOWCAST_ALLOW_MISSING=1 does.
-func AllowMissing() Option { return flag("--allow-missing") }
+// AllowMissing allows the stored fields with these names to lose their values, such as "fax", "size.width" or
+// "Item=fax". HOLLOWCAST_ALLOW_MISSING=fax does the same. Without names, structs may lack any field, but a rename and a
+// field that becomes nil in all records are still refused.
+func AllowMissing(fields ...string) Option {
+	return func(c *cycle) {
+		if len(fields) == 0 {
+			flag("--allow-missing")(c)
+		}
+		for _, field := range fields {
+			flag("--allow-missing=" + field)(c)
+		}
+	}
+}
 
-// KeepType ends the warning about a stored type that this call does not write, because another one does.
+// KeepType allows a version that adds a type to leave this stored type as it is, because the new one does not replace it.
 func KeepType(name string) Option { return flag("--keep-type=" + name) }
 
 // DropType removes a stored type with its records.

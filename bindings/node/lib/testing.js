@@ -69,7 +69,7 @@ class TestDataset {
     }
     await writeFile(file, [...records].map((record) => `${input.jsonOf(record, "")}\n`).join(""));
     const options = ["--type", type, "--key", String(key), "--state-dir", this.#stateDirectory];
-    const allowed = ["--allow-shrink", "--allow-empty", "--allow-missing", "--new-type", "--widen"];
+    const allowed = ["--allow-shrink", "--allow-empty", "--allow-missing=*", "--new-type", "--widen"];
     const columns = [...input.kinds].map(([column, kind]) => `--column=${type}=${column}=${kind}`);
     options.push(...(await this.#declare(type, key)));
     const program = process.env.HOLLOWCAST_PROGRAM || "hollowcast";

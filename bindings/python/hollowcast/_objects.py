@@ -1,6 +1,5 @@
 """Publishes dataclasses and pydantic models. Their classes declare the schema, as those of Java do."""
 
-import os
 from collections.abc import Iterable, Iterator
 from itertools import chain, islice
 from typing import Any
@@ -38,7 +37,6 @@ class Objects:
                 "or pass new_column=True and give each field a default, which the other records then get"
             )
         options["keys"], options["new_column"] = [], False
-        options["allow_missing"] = options["allow_missing"] or _variable_allows_missing()
 
     def declarations(self) -> str | None:
         """Returns the schema, after the frames were read; `None` if there are no objects."""
@@ -61,10 +59,6 @@ class Objects:
         if not is_record_class(cls):
             raise InvalidError(f"{name} has no objects, but another type has: publish them in two versions")
         name, options = name or cls.__name__, self._options
-        is_new = self._schema.types and name not in self._schema.types
-        if is_new and not (options["new_type"] or options["accept_break"]):
-            known = ", ".join(self._schema.types)
-            raise InvalidError(f"the dataset has no type {name}, only {known}: pass `type`, or new_type=True")
         stored = None if name in options["drop_types"] else self._schema.types.get(name)
         key = self._keys.get(name) or self._keys.get(None) or (self._schema.keys[name] if stored else [])
         if not key and not stored and not options["no_key"]:
@@ -113,11 +107,3 @@ def _refuse_options_for_frames(options: dict[str, Any]) -> None:
             raise InvalidError(f"`{name}` has no effect on objects, whose class declares the fields: omit it")
     if options["mode"] == "merge":
         raise InvalidError('an object is a whole record: pass mode="upsert", or merge dicts')
-
-
-def _variable_allows_missing() -> bool:
-    """An operator sets it for a program that was rolled back, and so cannot get an argument."""
-    text = os.environ.get("HOLLOWCAST_ALLOW_MISSING", "").lower()
-    if text not in ("true", "yes", "on", "1", "false", "no", "off", "0", ""):
-        raise InvalidError(f"HOLLOWCAST_ALLOW_MISSING: expected true or false, found {text!r}")
-    return text in ("true", "yes", "on", "1")

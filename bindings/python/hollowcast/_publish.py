@@ -77,7 +77,7 @@ def publish(
     accept_break: bool = False,
     allow_shrink: bool = False,
     allow_empty: bool = False,
-    allow_missing: bool = False,
+    allow_missing: bool | Names = False,
     new_type: bool = False,
     new_column: bool = False,
     no_key: bool = False,
@@ -133,9 +133,10 @@ def publish(
         drop_types: Types to remove. A type that has a frame is replaced, with its fields and its key.
         min_count: Refuses fewer records: `100` for each type, or `{"Airport": 100}`.
         max_shrink: Refuses to lose more records: `1000`, `"10%"`, or `{"Airport": "10%"}`. A limit above
-            half also allows to remove that many keys.
+            10 % also allows to remove that many keys.
         max_change: Refuses a number of records that grows or shrinks by more.
-        max_removed: Refuses to remove more keys, however many are added. It takes limits as `max_shrink`.
+        max_removed: Refuses to remove more keys, however many are added. It takes limits as `max_shrink`,
+            and replaces the default limit.
         no_dangling: Refuses references to records that do not exist.
         require: Filters of `Table.find` that must hold for every record and every element of a list:
             `"price>0"`, which null breaks. `"Item:"` in front of any rule chooses a type.
@@ -148,11 +149,13 @@ def publish(
         skip_rules: Publishes without the rules that `hollowcast rules` has stored with the dataset, which
             the other arguments only add to. It needs a `message`, which the log keeps.
         accept_break: Accepts frames that are incompatible with the dataset. All types must be published again.
-        allow_shrink: Allows to remove more than half of the keys of a type with 100 records or more.
+        allow_shrink: Allows to remove any number of keys. Otherwise, the limit is 10 % of a type, or five keys.
         allow_empty: Allows a frame without rows.
-        allow_missing: Allows a frame without all columns of its type; their values become null. Later
-            frames may lack the same columns without it.
-        new_type: Allows a type that an existing dataset does not have yet.
+        allow_missing: Fields that may lose their values, because the frame lacks them, has only nulls or has
+            renamed them: `"fax"`, or `["size.width", "Item=fax"]`. Later frames need no consent for the same
+            fields. `True` allows any field to be lacking, but none to be emptied or renamed.
+        new_type: Allows a type that an existing dataset does not have yet. Objects need it only if the version
+            leaves another type unwritten.
         new_column: Allows `"upsert"` and `"merge"` to add columns, as `"replace"` does.
         no_key: Allows a new type without a key, whose records cannot be looked up.
         widen: Widens fields that cannot hold the values: integers to floats, numbers and bools to text.
@@ -199,6 +202,8 @@ def native_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
         raise InvalidError("a version that is held back has no rollout yet: pass `plan` to `unpin`")
     if isinstance(limits := given["max_field_change"], Mapping):
         given["max_field_change"] = [f"{field}={limit}" for field, limit in limits.items()]
+    if not isinstance(missing := given["allow_missing"], bool):
+        given["allow_missing"] = names(missing)
     return {
         **given,
         **{name: names(given[name]) for name in ("drop_types", "require", "max_field_change", "unique")},

@@ -62,7 +62,7 @@ def publish(
     accept_break: bool = False,
     allow_shrink: bool = False,
     allow_empty: bool = False,
-    allow_missing: bool = False,
+    allow_missing: bool | Names = False,
     new_type: bool = False,
     no_key: bool = False,
     widen: bool = False,

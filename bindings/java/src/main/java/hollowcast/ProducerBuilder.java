@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The options of a {@link Producer}. Checks and rollouts take the values of {@code hollowcast publish}. */
 public final class ProducerBuilder {
@@ -123,17 +124,19 @@ public final class ProducerBuilder {
         return arguments("--no-dangling");
     }
 
-    /** Allows a complete cycle to remove more than half of the keys of a type, or all of them. */
+    /** Allows a complete cycle to remove any number of keys. Otherwise, the limit is 10 % of a type, or five keys. */
     public ProducerBuilder allowShrink() {
         return arguments("--allow-shrink", "--allow-empty");
     }
 
     /**
-     * Allows a class to lack a stored field, although readers then get 0 or false for it. Setting
-     * HOLLOWCAST_ALLOW_MISSING=1 does the same.
+     * Allows the stored fields with these names to lose their values: {@code fax}, {@code size.width} or
+     * {@code Item=fax}. Setting HOLLOWCAST_ALLOW_MISSING=fax does the same. Without names, a class may lack any field,
+     * but a rename and a field that becomes null in all records are still refused.
      */
-    public ProducerBuilder allowMissing() {
-        return arguments.contains("--allow-missing") ? this : arguments("--allow-missing");
+    public ProducerBuilder allowMissing(String... fields) {
+        return fields.length == 0 ? arguments("--allow-missing")
+                : arguments(Stream.of(fields).map("--allow-missing="::concat).toArray(String[]::new));
     }
 
     /**

@@ -95,7 +95,7 @@ public final class TestDataset implements AutoCloseable {
             Path output = folder.resolve("publish.log");
             var command = new ArrayList<>(List.of(Programs.hollowcast(), "publish", url(), input.toString(), "--type",
                     type, "--key", key, "--state-dir", stateDirectory(),
-                    "--allow-shrink", "--allow-empty", "--allow-missing", "--new-type", "--widen"));
+                    "--allow-shrink", "--allow-empty", "--allow-missing=*", "--new-type", "--widen"));
             boolean isDeclared = fitsExpectation(type, key);
             if (isDeclared) {
                 command.add("--declare=" + Files.writeString(folder.resolve("declarations"), expected.text()));
@@ -144,8 +144,8 @@ public final class TestDataset implements AutoCloseable {
         producer.isForTests = true;
         producer.like = hasDeparted ? null : expected;
         objects.forEach(object -> producer.types(object.getClass()));
-        producer.stateDirectory(Path.of(stateDirectory())).allowShrink().allowMissing().build()
-                .runCycle(cycle -> objects.forEach(cycle::add));
+        producer.stateDirectory(Path.of(stateDirectory())).allowShrink().allowMissing("*").arguments("--new-type")
+                .build().runCycle(cycle -> objects.forEach(cycle::add));
         return refreshed();
     }
 

@@ -18,7 +18,7 @@ final class Destination {
     private static final String ACCEPT_BREAK = "--accept-break";
     /** Hollow's producer has decided what a version contains. */
     private static final List<String> ALLOWANCES =
-            List.of("--new-type", "--allow-missing", "--allow-empty", "--allow-shrink");
+            List.of("--new-type", "--allow-missing=*", "--allow-empty", "--allow-shrink");
     private static final int NOT_FOUND = 4;
 
     private final String url;
