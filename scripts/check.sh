@@ -175,9 +175,9 @@ suite_columns() {
     is_short || needs spark postgres kafka || return
     programs
     local options=("$target/debug")
-    if is_short; then options+=(--writers --histories 1); fi
+    if is_short; then options+=(--short --writers --histories 1); fi
     step "build of the probe in Rust" cargo build --locked --workspace --example columns-probe
-    step "changes of columns with all writers and readers" python3 -B integration/columns/run.py "${options[@]}"
+    step "changes of columns, and refusals, with all writers and readers" python3 -B integration/columns/run.py "${options[@]}"
 }
 
 suite_deployment() {

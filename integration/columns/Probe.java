@@ -10,6 +10,7 @@ import java.io.InputStreamReader;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -110,14 +111,19 @@ public final class Probe {
         answer.put("metrics", Metrics.text(reader.consumer()));
     }
 
-    private static void publish(String url, String shape, String option, List<String> lines)
+    private static void publish(String url, String shape, String options, List<String> lines)
             throws ReflectiveOperationException {
         Class<?> type = Class.forName("Probe$" + shape);
         var builder = Producer.builder(url).typeName(type, "Item").key(type, "id");
-        if (option.equals("allow-missing")) {
-            builder.allowMissing();
-        } else if (!option.isEmpty()) {
-            builder.arguments("--" + option);
+        for (String option : options.split(",")) {
+            String[] words = option.split("=", 2);
+            switch (words[0]) {
+                case "" -> { }
+                case "allow-missing" -> builder.allowMissing(Arrays.copyOfRange(words, 1, words.length));
+                case "allow-shrink" -> builder.allowShrink();
+                case "max-removed" -> builder.maxRemoved(words[1]);
+                default -> builder.arguments("--" + option);
+            }
         }
         var records = new ArrayList<Object>();
         for (String line : lines) {

@@ -19,7 +19,8 @@ public final class Sender {
                 String[] words = line.split("\t");
                 producer.beginTransaction();
                 for (int at = 1; at < words.length; at += 2) {
-                    producer.send(new ProducerRecord<>(words[0], words[at], words[at + 1]));
+                    String value = words[at + 1].equals("null") ? null : words[at + 1];
+                    producer.send(new ProducerRecord<>(words[0], words[at], value));
                 }
                 producer.commitTransaction();
                 System.out.println("{}");

@@ -106,7 +106,7 @@ def publish(trial: Trial, prices: Prices, is_break: bool = False) -> None:
     records, declared = trial.dataset.with_name("items.jsonl"), trial.dataset.with_name("declaration")
     records.write_text(json.dumps({"id": 2} | ({"price": prices.price} if prices.declared else {})))
     declared.write_text(declaration(prices.declared))
-    options = ["--allow-missing", *["--drop-type=Item", "--accept-break"] * is_break]
+    options = ["--allow-missing=price", *["--drop-type=Item", "--accept-break"] * is_break]
     outcome = trial.site.outcome("publish", trial.url, f"Item={records}", f"--declare={declared}", *options)
     assert outcome.is_published, outcome.said
 

@@ -7,8 +7,8 @@ from table import TYPED
 from trial import Trial
 
 WRITERS = ("JSON", "from", "Python", "Rust", "Go", "Java")
-# These refuse each new loss of a column without nulls. The table has the other rules.
-STRICT = ("JSON", "from", "Python")
+# Their records have no header, so they may lack a member that only few records had.
+HEADERLESS = ("JSON", "Python")
 WIDENING = ("JSON", "Python")
 # All others fit the types that any writer has stored.
 UNFIT_SHAPES = ("NullablePrice", "FloatPrice", "SmallPrice", "SnakeCase", "CamelCase")
@@ -55,16 +55,19 @@ def has_typed_fields(trial: Trial) -> bool:
 def publish(trial: Trial, writer: str, shape: str) -> None:
     """Accepts a loss only after its refusal."""
     lost = sorted(trial.newest.filled - fields_of(SHAPES[shape]).keys())
-    # JSON and dicts only warn of a nested number that cannot be null.
-    only_warned = {"stock", "size.width", "size.depth"} if has_typed_fields(trial) else {"stock"}
     if trial.publish(writer, shape):
-        trial.expect(
-            not (writer in STRICT and set(lost) - only_warned), f"{writer} loses {lost} without an option"
-        )
+        tolerated = {"stock"} if writer in HEADERLESS else set()
+        trial.expect(set(lost) <= tolerated, f"{writer} loses {lost} without an option")
     else:
         trial.expect(bool(lost), f"{writer} refuses {shape}, which loses nothing: {trial.said}")
-        assert trial.publish(writer, shape, "allow-missing"), trial.said
+        assert trial.publish(writer, shape, *consent(lost)), trial.said
 
 
 def widen(trial: Trial, writer: str) -> None:
-    assert trial.publish(writer, "FloatPrice", "widen", "allow-missing"), trial.said
+    lost = sorted(trial.newest.filled - fields_of(SHAPES["FloatPrice"]).keys())
+    assert trial.publish(writer, "FloatPrice", "widen", *consent(lost)), trial.said
+
+
+def consent(lost: list[str]) -> list[str]:
+    """The name of a struct covers its members, and also the loss of the whole struct."""
+    return [f"allow-missing={field.partition('.')[0]}" for field in lost]

@@ -1,5 +1,6 @@
 """The columns that writers have, the fields that readers name, and a plain model of a dataset."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -61,12 +62,11 @@ PROGRAMS = {
 # The programs of prices.py whose code and check are generated, with the price that they are generated from.
 GENERATED = {"generated": "Int64 required", "nullable": "Int64 optional"}
 
-IDS = (1, 2)
 NUMBERS = ("price", "cost", "stock", "quota", "width", "depth", "unit_price", "unitPrice")
 
 
-def records_of(columns: tuple[Column, ...], serial: int) -> list[Record]:
-    """No value is 0 or empty, or equals that of another column, record or `serial`."""
+def records_of(columns: tuple[Column, ...], serial: int, count: int = 2) -> list[Record]:
+    """No value is 0 or empty. Among few records, none equals that of another column, record or `serial`."""
 
     def value(column: Column, id: int) -> Any:
         if column.members:
@@ -80,7 +80,7 @@ def records_of(columns: tuple[Column, ...], serial: int) -> list[Record]:
         number = 100 * serial + 10 * NUMBERS.index(column.name) + id
         return number + 0.5 if column.type == "Float64" else number
 
-    return [{column.name: value(column, id) for column in columns} for id in IDS]
+    return [{column.name: value(column, id) for column in columns} for id in range(1, count + 1)]
 
 
 def declaration(price: str | None) -> str:
@@ -93,6 +93,14 @@ def fields_of(columns: tuple[Column, ...]) -> dict[str, str]:
     """Returns the type of each field that holds a value, by its dotted name."""
     nested = {f"{column.name}.{member.name}": member.type for column in columns for member in column.members}
     return {column.name: column.type for column in columns if not column.members} | nested
+
+
+def grouped(options: Iterable[str]) -> dict[str, list[str]]:
+    """Turns `allow-missing=a` and `allow-missing=b` into `{"allow_missing": ["a", "b"]}`. A switch has no values."""
+    groups: dict[str, list[str]] = {}
+    for name, _, value in (option.partition("=") for option in options if option):
+        groups.setdefault(name.replace("-", "_"), []).extend([value] if value else [])
+    return groups
 
 
 def value_at(record: Record, field: str) -> Any:

@@ -67,15 +67,28 @@ func open(ctx context.Context, name, url string, types []string) error {
 	return err
 }
 
-func publish(ctx context.Context, url, shape, option string, records []string) error {
+func publish(ctx context.Context, url, shape, words string, records []string) error {
 	options := []producer.Option{shapes[shape](records)}
-	switch option {
-	case "allow-missing":
-		options = append(options, producer.AllowMissing())
-	case "accept-break":
-		options = append(options, producer.AcceptBreak())
-	case "widen":
-		options = append(options, producer.Arguments("--widen"))
+	for word := range strings.SplitSeq(words, ",") {
+		switch name, value, _ := strings.Cut(word, "="); name {
+		case "":
+		case "allow-missing":
+			options = append(options, producer.AllowMissing(strings.Fields(value)...))
+		case "allow-shrink":
+			options = append(options, producer.AllowShrink())
+		case "max-removed":
+			options = append(options, producer.MaxRemoved(value))
+		case "keep-type":
+			options = append(options, producer.KeepType(value))
+		case "drop-type":
+			options = append(options, producer.DropType(value))
+		case "accept-break":
+			options = append(options, producer.AcceptBreak())
+		case "dry-run":
+			options = append(options, producer.DryRun())
+		default:
+			options = append(options, producer.Arguments("--"+word))
+		}
 	}
 	_, err := producer.Publish(ctx, url, options...)
 	return err

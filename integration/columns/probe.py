@@ -17,7 +17,7 @@ import hollowcast
 import hollowcast._log
 
 from classes import class_of_program, object_of
-from model import SHAPES
+from model import SHAPES, grouped
 
 USES_CLASSES = sys.argv[1:] == ["classes"]
 consumers: dict[str, hollowcast.Consumer] = {}
@@ -40,8 +40,15 @@ def spark() -> Any:
 
 
 def keywords(options: str) -> dict[str, Any]:
-    named = (option.replace("-", "_").split("=") for option in options.split(",") if option)
-    return {name: dict([pair]) if pair else True for name, *pair in named}
+    arguments: dict[str, Any] = {}
+    for name, values in grouped(options.split(",")).items():
+        if name == "fill":
+            arguments[name] = dict(value.split("=") for value in values)
+        else:
+            arguments[name.replace("drop_type", "drop_types")] = (
+                values[0] if len(values) == 1 else values or True
+            )
+    return arguments
 
 
 def content(consumer: hollowcast.Consumer, cls: type[Any] | None = None) -> dict[str, Any]:
@@ -77,7 +84,11 @@ def perform(request: list[str]) -> dict[str, Any]:
         case ["newest", url]:
             for newest in hollowcast.versions(url)[:1]:
                 with hollowcast.open(url, version=newest.version, state_dir="newest") as consumer:
-                    return content(consumer)
+                    state = consumer.state()
+                    # A feed may have renamed the type, and a test may have begun with another one.
+                    name = max(state, key=lambda name: (len(state[name]) > 0, name == "Item"))
+                    items = sorted(state[name].values(), key=lambda item: item["id"])
+                    return {"version": state.version, "types": sorted(state), "records": items}
     return perform_for_prices(request)
 
 

@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use hollowcast::consumer::{PollOptions, Wait};
 use hollowcast::internal::warnings;
+use hollowcast::producer::ProducerBuilder;
 use hollowcast::record::Keyed;
 use hollowcast::state::FromRow;
-use hollowcast::{Consumer, Dataset, Record};
+use hollowcast::{Consumer, Dataset, Producer, Record, Schema};
+use hollowcast_records::publication::obey_stored_rules;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -27,9 +29,9 @@ macro_rules! shapes {
     ($($name:ident $fields:tt)*) => {
         structs! { #[hollowcast(name = "Item")] $($name $fields)* }
 
-        async fn publish_shape(shape: &str, url: &str, option: &str, lines: &[&str]) -> Result<()> {
+        async fn publish_shape(shape: &str, url: &str, options: &str, lines: &[&str]) -> Result<()> {
             match shape {
-                $(stringify!($name) => publish::<$name>(url, option, lines).await,)*
+                $(stringify!($name) => publish::<$name>(url, options, lines).await,)*
                 _ => panic!("there is no shape {shape}"),
             }
         }
@@ -129,16 +131,43 @@ impl Reader {
     }
 }
 
-async fn publish<T: Keyed + DeserializeOwned + Sync>(url: &str, option: &str, lines: &[&str]) -> Result<()> {
+async fn publish<T: Keyed + DeserializeOwned + Sync>(url: &str, options: &str, lines: &[&str]) -> Result<()> {
     let records: Vec<T> = serde_json::from_str(&format!("[{}]", lines.join(",")))?;
-    let publish = hollowcast_records::publish(url);
-    let publish = match option {
+    if options.starts_with("producer") {
+        return run_cycle(url, options, &records).await;
+    }
+    let publish = options.split(',').fold(hollowcast_records::publish(url), |publish, option| match option {
         "allow-missing" => publish.allow_missing(),
+        "allow-shrink" => publish.allow_shrink(),
         "accept-break" => publish.replace_type(),
-        _ => publish,
-    };
+        _ => publish.producer(|builder| with_option(builder, option)),
+    });
     publish.all(&records).await?;
     Ok(())
+}
+
+async fn run_cycle<T: Keyed + Sync>(url: &str, options: &str, records: &[T]) -> Result<()> {
+    let builder = Producer::builder(&Dataset::open(url)?, Schema::default());
+    let mut producer = options.split(',').fold(builder, with_option).start().await?;
+    let cycle = async {
+        producer.declare::<T>()?;
+        producer.cycle(|writer| records.iter().try_for_each(|record| writer.add_record(record))).await
+    };
+    let outcome = Box::pin(cycle).await;
+    producer.stop().await;
+    outcome?;
+    Ok(())
+}
+
+fn with_option(builder: ProducerBuilder, option: &str) -> ProducerBuilder {
+    match option.split_once('=') {
+        Some(("allow-missing", field)) => builder.allow_missing(field),
+        Some(("keep-type", name)) => builder.keep_type(name),
+        None if option == "allow-shrink" => builder.allow_shrink(),
+        None if option == "skip-rules" => builder.skip_stored_rules("checked"),
+        None if option == "obey-rules" => obey_stored_rules(builder),
+        _ => builder,
+    }
 }
 
 async fn perform(readers: &mut HashMap<String, Reader>, request: &[&str]) -> Result<()> {
@@ -148,7 +177,7 @@ async fn perform(readers: &mut HashMap<String, Reader>, request: &[&str]) -> Res
         }
         ["refresh", name] => drop(readers[name].consumer.refresh().await?),
         ["close", name] => readers.remove(name).expect("the reader is open").consumer.leave().await,
-        ["publish", url, shape, option, ref lines @ ..] => publish_shape(shape, url, option, lines).await?,
+        ["publish", url, shape, options, ref lines @ ..] => publish_shape(shape, url, options, lines).await?,
         _ => (),
     }
     Ok(())

@@ -9,7 +9,6 @@ from probes import Answer, Probe, poll
 
 # A status and a refusal can follow their version a moment later.
 PATIENCE_SECONDS = 30.0
-DOTTED_NAME = re.compile(r"\b[A-Z][\w.]*\.[a-z]\w*")
 METRIC = re.compile(r"^hollowcast_dataset_unfilled_fields\{.*\} (\S+)$", re.MULTILINE)
 
 
@@ -22,10 +21,6 @@ def fields_named(names: Iterable[str], fields: Iterable[str]) -> set[str]:
     """Returns the dotted `fields` behind names such as `Item.price`, `Item.Size.width` or `Item.size`."""
     last_words = set(map(last_word, names))
     return {field for field in fields if last_words & set(field.split("."))}
-
-
-def fields_mentioned(text: str, fields: Iterable[str]) -> set[str]:
-    return fields_named(DOTTED_NAME.findall(text), fields)
 
 
 class Reader:

@@ -1,4 +1,4 @@
-"""Runs a table of changes of columns against all writers, a table of reads, and seeded histories, in five languages."""
+"""Runs tables of changes of columns, of refusals and of reads, and seeded histories, with all writers and readers."""
 
 import argparse
 import os
@@ -6,18 +6,19 @@ import shutil
 import signal
 import sys
 import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 
+import refusals
 import writers
 from cells import READS
 from histories import run_history
 from probes import start_probes
 from servers import KafkaServer, PostgresServer
-from services import Kafka, Postgres, Produce
-from table import TABLE, WRITERS
+from services import Kafka, KeyValue, Postgres, Produce
+from table import TABLE, WRITERS, Row
 from trial import Trial
 from writers import Site, Writer
 
@@ -26,15 +27,24 @@ Case = tuple[str, Callable[[Trial], None]]
 
 # They need no server.
 SHORT_WRITERS = ("CSV", "JSON", "produce", "from", "Python", "Rust", "Go", "Java", "dataclasses")
+SHORT_REFUSERS = (*SHORT_WRITERS, "Rust's Producer")
+
+
+def writers_for(row: Row | refusals.Row, number: int, wanted: list[str], short: bool) -> list[str]:
+    """A short run takes the writers in turn."""
+    chosen = [writer for writer in wanted if writer in row.writers]
+    return [chosen[number % len(chosen)]] if short and chosen else chosen
 
 
 def cases_of(arguments: argparse.Namespace) -> Iterator[Case]:
-    for number, row in enumerate(TABLE):
-        chosen = [writer for writer in arguments.writers if writer in row.writers]
-        if arguments.short and chosen:
-            chosen = [chosen[number % len(chosen)]]
-        for writer in chosen if arguments.rows in row.name else []:
-            yield f"{writer}, {row.name}", partial(row.run, writer=writer)
+    tables: list[tuple[Sequence[Row | refusals.Row], list[str]]]
+    tables = [(TABLE, arguments.writers), (refusals.REFUSALS, arguments.refusals)]
+    for rows, wanted in tables:
+        for number, row in enumerate(rows):
+            for writer in (
+                writers_for(row, number, wanted, arguments.short) if arguments.rows in row.name else []
+            ):
+                yield f"{writer}, {row.name}", partial(row.run, writer=writer)
     for read in READS if arguments.reads else []:
         for way in read.ways if arguments.rows in read.name else []:
             yield f"reads after a {way}, {read.name}", partial(read.run, way=way)
@@ -42,7 +52,7 @@ def cases_of(arguments: argparse.Namespace) -> Iterator[Case]:
         yield f"history with --seed={seed}", partial(run_history, seed=seed)
 
 
-def start_writers(chosen: list[str], stack: ExitStack) -> Kinds:
+def start_writers(chosen: list[str], build: Path, stack: ExitStack) -> Kinds:
     kinds: Kinds = {
         "CSV": writers.Csv,
         "JSON": writers.Json,
@@ -51,9 +61,11 @@ def start_writers(chosen: list[str], stack: ExitStack) -> Kinds:
         "Python": writers.Python,
         "Spark": writers.Spark,
         "Rust": writers.Rust,
+        "Rust's Producer": writers.RustProducer,
         "Go": writers.Go,
         "Java": writers.Java,
         "dataclasses": writers.Dataclasses,
+        "key-value": partial(KeyValue, program=build / "hollowcast-kv"),
     }
     if "PostgreSQL" in chosen:
         database = PostgresServer()
@@ -94,6 +106,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("build", type=Path, help="the folder with the programs, such as target/debug")
     parser.add_argument("--short", action="store_true", help="one writer for each row, and 3 histories")
     parser.add_argument("--writers", nargs="*", choices=WRITERS, help="those of the table; none skips it")
+    parser.add_argument("--refusals", nargs="*", choices=refusals.WRITERS, help="the same for the refusals")
     parser.add_argument("--no-reads", dest="reads", action="store_false", help="skip the table of reads")
     parser.add_argument("--rows", default="", help="only the rows with this text in their name")
     parser.add_argument("--histories", type=int, help="their number, by default 200")
@@ -101,6 +114,8 @@ def parse_arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if arguments.writers is None:
         arguments.writers = SHORT_WRITERS if arguments.short else WRITERS
+    if arguments.refusals is None:
+        arguments.refusals = SHORT_REFUSERS if arguments.short else refusals.WRITERS
     if arguments.histories is None:
         arguments.histories = 3 if arguments.short else 200
     return arguments
@@ -117,7 +132,7 @@ def main() -> None:
         site = Site(folder, program, start_probes(folder, build, program))
         for probe in site.probes.values():
             stack.callback(probe.stop)
-        kinds = start_writers(arguments.writers, stack)
+        kinds = start_writers([*arguments.writers, *arguments.refusals], build, stack)
         keep_agents_running(site)
         for number, case in enumerate(cases):
             (own := folder / f"trial{number}").mkdir()

@@ -1,4 +1,4 @@
-"""A PostgreSQL server and a Kafka broker on loopback. `scripts/servers.sh postgres kafka` installs them."""
+"""The servers of the feeds, on loopback. `scripts/servers.sh postgres kafka` installs those of other projects."""
 
 import os
 import shutil
@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from probes import DEADLINE_SECONDS, HERE, JAVA, SERVERS, Probe, Process
+from probes import DEADLINE_SECONDS, HERE, JAVA, SERVERS, Probe, Process, poll
 
 NOBODY = 65534
 
@@ -91,4 +91,27 @@ class KafkaServer:
     def stop(self) -> None:
         self.sender.stop()
         self.broker.stop()
+        shutil.rmtree(self.folder)
+
+
+class KeyValueServer:
+    """A cluster of one node."""
+
+    def __init__(self, program: Path) -> None:
+        self.folder, address = Path(tempfile.mkdtemp()), f"127.0.0.1:{free_port()}"
+        self.client = [str(program), f"--cluster={address}", "--timeout=60s"]
+        command = [str(program), "serve", f"--listen={address}", "--http-listen=127.0.0.1:0"]
+        self.node = Process(command, self.folder / "node.log", env={})
+        assert poll(self.is_ready, bool), self.node.logged()
+
+    def is_ready(self) -> bool:
+        return (
+            subprocess.run([*self.client, "scan"], env={}, capture_output=True, check=False).returncode == 0
+        )
+
+    def run(self, *arguments: str) -> None:
+        run([*self.client, *arguments], env={})
+
+    def stop(self) -> None:
+        self.node.stop()
         shutil.rmtree(self.folder)

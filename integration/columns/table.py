@@ -97,10 +97,11 @@ def accept_break(*writers: str) -> dict[str, str]:
     return dict.fromkeys(writers, "accept-break")
 
 
-# The field cannot be null after a typed writer, so all refuse to lose it.
+def naming(field: str) -> dict[str, str]:
+    return dict.fromkeys(WRITERS, f"allow-missing={field}")
+
+
 ALL_REFUSE = allow_missing(*WRITERS)
-# The field reads as null, and typed writers only warn.
-TYPED_WARN = allow_missing(*FILES, *SOURCES)
 
 TABLE = [
     Row("add", [Publish("WithQuota"), Publish("WithQuota")]),
@@ -115,9 +116,11 @@ TABLE = [
     ),
     Row(
         "drop one column after another",
-        [Publish("NoTitle", "title", TYPED_WARN), Publish("NoPriceNoTitle", "price title", ALL_REFUSE)],
+        [Publish("NoTitle", "title", ALL_REFUSE), Publish("NoPriceNoTitle", "price title", ALL_REFUSE)],
     ),
-    Row("rename a number", [Publish("PriceAsCost", "price", ALL_REFUSE), Publish("PriceAsCost", "price")]),
+    Row(
+        "rename a number", [Publish("PriceAsCost", "price", naming("price")), Publish("PriceAsCost", "price")]
+    ),
     Row("rename, and fill the field from the new column", [Fill("price", "cost"), Publish("Base")], FILLING),
     Row("nested: add", [Publish("WithDepth")], NESTING),
     Row(
@@ -129,7 +132,7 @@ TABLE = [
         "nested: a struct returns without a member that was lost before",
         [
             Publish("NoWidth", "size.width", ALL_REFUSE),
-            Publish("NoSize", "size.width size.unit", TYPED_WARN),
+            Publish("NoSize", "size.width size.unit", ALL_REFUSE),
             Publish("NoWidth", "size.width"),
         ],
         NESTING,
@@ -163,34 +166,23 @@ TABLE = [
         tuple(writer for writer in ROLLING_BACK if writer in NESTING),
     ),
     Row(
-        "difference: typed writers only warn of a dropped text",
-        [Publish("NoTitle", "title", TYPED_WARN), Publish("NoTitle", "title"), Publish("Base")],
+        "drop a text", [Publish("NoTitle", "title", ALL_REFUSE), Publish("NoTitle", "title"), Publish("Base")]
     ),
     Row(
-        "difference: typed writers, and records without a header, only warn of a column that had nulls",
-        [Publish("NoStock", "stock", allow_missing("CSV", "from", "Spark", *SOURCES))],
+        "difference: records without a header may lack a member that only few records had",
+        [Publish("NoStock", "stock", allow_missing("CSV", "from", "Spark", *SOURCES, *TYPED))],
     ),
+    Row("nested: drop a text", [Publish("NoUnit", "size.unit", ALL_REFUSE)], NESTING),
     Row(
-        "difference: typed writers only warn of a nested text",
-        [Publish("NoUnit", "size.unit", TYPED_WARN)],
-        NESTING,
-    ),
-    Row(
-        "difference: typed writers only warn of a whole struct",
+        "nested: drop a whole struct",
         [
-            Publish("NoSize", "size.width size.unit", TYPED_WARN),
+            Publish("NoSize", "size.width size.unit", ALL_REFUSE),
             Publish("NoSize", "size.width size.unit"),
             Publish("Base"),
         ],
         NESTING,
     ),
-    Row(
-        "difference: Rust refuses a renamed text, and the other typed writers warn",
-        [
-            Publish("TitleAsName", "title", TYPED_WARN | allow_missing("Rust")),
-            Publish("TitleAsName", "title"),
-        ],
-    ),
+    Row("rename a text", [Publish("TitleAsName", "title", naming("title")), Publish("TitleAsName", "title")]),
     Row(
         "an older program drops an added number",
         [Publish("WithQuota"), Publish("Base", "quota", ALL_REFUSE), Publish("Base", "quota")],

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from model import NOTHING, PROGRAMS, Version, fields_of, records_of
 from probes import poll
-from readers import PATIENCE_SECONDS, Reader, fields_mentioned, fields_named
+from readers import PATIENCE_SECONDS, Reader, fields_named
 from writers import Input, Outcome, Site, Writer
 
 
@@ -58,7 +58,7 @@ class Trial:
             # A writer may refuse the first loss that it finds.
             names = set(re.findall(r"\w+", outcome.said))
             self.expect(not lost or bool(fields_named(names, lost)), f"the refusal lacks {lost}: {self.said}")
-            self.expect_readers_of(fields_named(names, lost), any)
+            self.expect_readers_of(fields_named(names, lost))
             self.expect(self.version(self.newest_number()) is self.newest, "a refusal has made a version")
         return outcome.is_published
 
@@ -70,25 +70,18 @@ class Trial:
         self.add(self.newest.rolled_back_to(older), outcome)
 
     def add(self, version: Version, outcome: Outcome) -> None:
-        """Notes a new version, whose writer must have warned of just its new losses."""
-        lost, self.said = version.unfilled & self.newest.filled, outcome.said
-        warnings = "\n".join(line for line in self.said.splitlines() if "no longer populates" in line)
-        warned = fields_mentioned(warnings, version.fields) - self.newest.unfilled if lost else set()
-        self.expect(
-            warned == lost and bool(warnings) == bool(lost), f"loses {sorted(lost)}, and says: {self.said}"
-        )
-        self.expect_readers_of(lost, all)
+        """Notes a new version. A person has accepted its losses, so they need no warning."""
+        self.said = outcome.said
+        self.expect("no longer populates" not in self.said, f"warns: {self.said}")
         number = self.newest_number()
         assert number not in self.versions, f"there is no new version: {self.said}"
         self.versions[number] = self.newest = version
 
-    def expect_readers_of(self, fields: set[str], quantifier: Callable[[list[bool]], bool]) -> None:
+    def expect_readers_of(self, fields: set[str]) -> None:
         """A long list of readers may be cut short, so one of each program is enough."""
         programs = [program for program in self.running() if fields & PROGRAMS[program].keys()]
         are_named = [any(each.name in self.said for each in self.readers[program]) for program in programs]
-        self.expect(
-            not programs or quantifier(are_named), f"does not name the readers {programs}: {self.said}"
-        )
+        self.expect(not programs or any(are_named), f"does not name the readers {programs}: {self.said}")
 
     def running(self) -> list[str]:
         return [program for program, readers in self.readers.items() if all(each.is_open for each in readers)]
@@ -151,7 +144,7 @@ class Trial:
 
     def close(self) -> None:
         for writer in self.writers.values():
-            writer.stop()
+            writer.close()
         for readers in self.readers.values():
             for reader in readers:
                 reader.close()

@@ -11,6 +11,8 @@ from typing import NamedTuple
 from model import SHAPES, Column, Record
 from probes import DEADLINE_SECONDS, Probe
 
+# The exit statuses for an input that needs an option, and for one that a check refuses.
+REFUSALS = (2, 3)
 # The exit status of a pin or rollback that has taken effect, although a named consumer will refuse it.
 SOME_REFUSE = 12
 # The exit status of a publish whose version an abort or a rollback keeps from consumers.
@@ -44,8 +46,10 @@ class Site:
     def outcome(self, *arguments: str) -> Outcome:
         done = self.run(*arguments)
         status = done.returncode
-        assert status in (0, 3, SOME_REFUSE, WITHHELD), f"{arguments} exits with {status}: {done.stderr}"
-        return Outcome(status != 3, done.stderr)
+        assert status in (0, *REFUSALS, SOME_REFUSE, WITHHELD), (
+            f"{arguments} exits with {status}: {done.stderr}"
+        )
+        return Outcome(status not in REFUSALS, done.stderr + done.stdout * ("--dry-run" in arguments))
 
     def ask(self, language: str, *words: str) -> Outcome:
         answer = self.probes[language].ask(*words)
@@ -54,7 +58,7 @@ class Site:
 
 @dataclass
 class Input:
-    """All records of the next version, with options such as `allow-missing`."""
+    """All records of the next version, with options such as `allow-missing=price`."""
 
     shape: str
     columns: tuple[Column, ...]
@@ -85,6 +89,8 @@ class Writer:
 
     is_flat = False
     """Whether it leaves the nested columns of each shape out."""
+    has_dry_run = True
+    is_service = False
 
     def __init__(self, site: Site, dataset: Path) -> None:
         self.site, self.dataset, self.url = site, dataset, str(dataset)
@@ -98,8 +104,15 @@ class Writer:
     def roll_back(self, version: int, is_break: bool) -> Outcome:
         return self.site.outcome("rollback", self.url, str(version), *["--accept-break"] * is_break)
 
+    def rename_type(self, name: str) -> None:
+        """Only a streaming source does this. Other writers meet a dataset with another type instead."""
+        raise NotImplementedError
+
     def stop(self) -> None:
         pass
+
+    def close(self) -> None:
+        self.stop()
 
 
 class Json(Writer):
@@ -145,6 +158,14 @@ class Program(Writer):
 
 class Rust(Program):
     language = "Rust"
+    has_dry_run = False
+
+
+class RustProducer(Rust):
+    """Uses the library's `Producer` itself, instead of the function `publish`."""
+
+    def publish(self, input: Input) -> Outcome:
+        return super().publish(replace(input, options=("producer", *input.options)))
 
 
 class Go(Program):
@@ -167,6 +188,8 @@ class Dataclasses(Python):
 
 
 class Spark(Python):
+    has_dry_run = False
+
     def publish(self, input: Input) -> Outcome:
         request = [
             "spark",
