@@ -40,7 +40,7 @@ func (h history) run(verb string, arguments ...string) string {
 // publish replaces the records of the type Item.
 func (h history) publish(records string, arguments ...string) history {
 	h.Helper()
-	h.run("publish", append([]string{"Item=" + h.file("in.jsonl", records), "--allow-shrink", "--allow-missing"}, arguments...)...)
+	h.run("publish", append([]string{"Item=" + h.file("in.jsonl", records), "--allow-shrink", "--allow-missing=*"}, arguments...)...)
 	return h
 }
 

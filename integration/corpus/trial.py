@@ -93,7 +93,7 @@ class Trial:
         (self.folder / "schema.capnp").write_text(text_of(types))
         files = [self.file(name, rows) for name, rows in records.items()]
         schema = ["--schema", str(self.folder / "schema.capnp")]
-        self.run("publish", *files, *schema, "--allow-shrink", "--allow-empty", "--allow-missing", *options)
+        self.run("publish", *files, *schema, "--allow-shrink", "--allow-empty", "--allow-missing=*", *options)
 
     def ask(self, do: str, **request: Any) -> Any:
         if self.reader is None:

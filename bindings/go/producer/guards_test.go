@@ -38,12 +38,11 @@ func TestALostFieldIsRefusedUntilItIsAllowed(t *testing.T) {
 		Price float64
 	}
 	dataset, next := hollowcasttest.New(t).Produce(producer.All([]item{teapot})), producer.All([]renamed{{SKU: "T-1", Price: 19.5}})
-	_, err := publish(t, dataset.URL, next)
-	fails(t, err, hollowcast.ErrInvalid, "Item.price")
+	_, err := publish(t, dataset.URL, next, producer.AllowMissing(), producer.AllowMissing("brand"))
+	fails(t, err, hollowcast.ErrInvalid, "price may have been renamed to Price")
 	var refused *producer.RefusedError
 	equal(t, errors.As(err, &refused) && refused.Findings[0].Check == "lost fields", true)
-	_, err = publish(t, dataset.URL, next, producer.AllowMissing())
-	equal(t, err, nil)
+	succeeds(t, dataset.URL, next, producer.AllowMissing("brand", "price"))
 	equal(t, decoded[renamed](t, dataset.Open().State(), "Item", "T-1").Price, 19.5)
 }
 
@@ -85,7 +84,7 @@ func TestGeneratedCodeDoesNotHideALostField(t *testing.T) {
 	again, err := publish(t, url, producer.Like(expected), producer.All([]full{record}))
 	equal(t, []any{again, err}, []any{producer.Result{Version: 1}, nil})
 	_, err = publish(t, url, producer.Like(expected), producer.All([]item{{}}))
-	fails(t, err, hollowcast.ErrInvalid, "Item.stock")
+	fails(t, err, hollowcast.ErrInvalid, "stock")
 }
 
 func TestARenamedTypeIsRefused(t *testing.T) {
@@ -239,7 +238,7 @@ func TestARenameOfTheCaseInventsNoZero(t *testing.T) {
 		STOCK int
 	}
 	given := after{nil, "T-1", 7}
-	state := hollowcasttest.New(t).Produce(holding(before{1, 2, 3})).Produce(holding(given), producer.AllowMissing()).Open().State()
+	state := hollowcasttest.New(t).Produce(holding(before{1, 2, 3})).Produce(holding(given)).Open().State()
 	equal(t, decoded[holder[after]](t, state, "Holder", 1).Value, given)
 	equal(t, decoded[holder[struct{ StocK int }]](t, state, "Holder", 1).Value.StocK, 7)
 }

@@ -45,7 +45,7 @@ export class Dataset extends TestDataset {
   declare(structs, lines, ...words) {
     const schema = this.file("schema.capnp", `@0xd1c0a5e5b1a2c3d4; using H = import "/hollowcast.capnp"; ${structs}`);
     const files = Object.entries(lines).map(([type, all]) => `${type}=${this.file(`${type}.jsonl`, all.join("\n"))}`);
-    return this.command("publish", ...files, "--schema", schema, "--allow-missing", ...words);
+    return this.command("publish", ...files, "--schema", schema, "--allow-missing=*", ...words);
   }
 
   /** Runs a script in a process of its own, in which `open(options)` opens this dataset. */

@@ -53,7 +53,7 @@ test("require refuses a version that does not populate a needed field", async (t
   for (const consumer of Object.values(needing)) assert.equal((await consumer.refresh()).table("Item").get(2).quota, null);
   assert.ok(needing.quota.state.unfilledFields.includes("Item.quota"));
 
-  await publish({ id: 1, size: { other: 1 } }, "--allow-missing", "--allow-shrink");
+  await publish({ id: 1, size: { other: 1 } }, "--allow-missing=*", "--allow-shrink");
   for (const [name, consumer] of Object.entries(needing)) {
     await assert.rejects(consumer.refresh(), new RegExp(`does not populate Item.${name}; .* optional`));
     assert.equal(consumer.state.version, 3);

@@ -69,7 +69,7 @@ def test_an_upsert_needs_new_column_for_a_nested_field():
 def test_require_refuses_a_version_without_a_readable_record(good, bad):
     publish(good)
     items = hollowcast.open("items", require=type(good))
-    publish(bad)
+    publish(bad, allow_missing=True)
     with pytest.raises(InvalidError, match="no record of Item can be read: Item.day: found null"):
         items.refresh()
     assert items[type(good)][1] == good
@@ -78,7 +78,7 @@ def test_require_refuses_a_version_without_a_readable_record(good, bad):
 
 def test_require_accepts_one_readable_record_and_an_empty_type():
     publish(Dated(0, DAY), parts=4)
-    publish(*map(Bare, range(1, 50)), mode="upsert")
+    publish(*map(Bare, range(1, 50)), mode="upsert", allow_missing="day")
     items = hollowcast.open("items", require=Dated)
     assert (items.version, items[Dated][0].day) == (2, DAY)
     publish(allow_empty=True)

@@ -273,7 +273,8 @@ def test_a_class_cannot_publish_an_omitted_column(publish_json):
     ]:
         with pytest.raises(InvalidError, match=f"omits the column {column} of Item"):
             hollowcast.publish("items", [item], **options)
-    assert hollowcast.publish("items", [dataclass_of(id=int, offers=list[public])(1, [])]).published
+    harmless = dataclass_of(id=int, offers=list[public])(1, [])
+    assert hollowcast.publish("items", [harmless], allow_missing="offers[].id").published
 
 
 @pytest.mark.parametrize(
@@ -303,7 +304,7 @@ def test_bad_objects_publish_nothing():
         ([Item(1, "2")], {}, "Item.price: expected .*, found str"),
         ([Item(1, 2), {"id": 2}], {}, "expected Item, found dict"),
         ([Part("a")], {"key": "name"}, "new_type=True"),
-        ([dataclass_of(id=int)(1)], {}, "Item.price would lose its values.*allow_missing=True"),
+        ([dataclass_of(id=int)(1)], {}, r'lacks these fields: price.*allow_missing=\["price"\]'),
         ([dataclass_of(id=int, price=str)(1, "a")], {}, "accept_break=True"),
         ([dataclass_of(id=int, price=float | None)(1, None)], {}, "widen=True"),
         ([Item(1, 2)], {"columns": {"price": "Text"}}, "`columns` has no effect"),

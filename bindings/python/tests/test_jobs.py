@@ -110,7 +110,7 @@ def test_both_obey_what_the_dataset_remembers(agree, command):
     Path("1.csv").write_text("id,price,fax,cost\n1,5,x,3\n")
     for url in ("built/items", "alone/items"):
         command("publish", url, "1.csv", "--type=Item", "--key=id", "--omit=cost")
-    agree(items(cost=3, net=6), fill={"price": "net", "net": "net"}, allow_missing=True)
+    agree(items(cost=3, net=6), fill={"price": "net", "net": "net"}, allow_missing="fax", include="net")
     agree(items(cost=3, net=7), fill={"price": "net", "net": "net"})
     assert json.loads(command("get", "built/items", "1")) == {"id": 1, "price": 7, "fax": None, "net": 7}
     with pytest.raises(hollowcast.InvalidError, match="lack these columns: price;"):
@@ -171,7 +171,11 @@ def changed(name, values):
             {"columns": {"price": "Int16"}},
             "field name: the dataset declares Text",
         ),
-        (changed("maker", pa.repeat({"name": "Ada"}, 200)), {}, "maker.city.*allow_missing=True"),
+        (
+            changed("maker", pa.repeat({"name": "Ada"}, 200)),
+            {},
+            r'maker.city.*allow_missing=\["maker.city"\]',
+        ),
         (GOOD.drop_columns("name"), {}, "lack these columns: name"),
         (GOOD.append_column("tags", pa.repeat([1, None], 200)), {}, "id=0: .* null in a list"),
         (GOOD[:0], {}, "allow_empty=True"),

@@ -144,7 +144,7 @@ def test_decoders_and_paths_are_refused(field, reason):
 def publish_object(**values):
     """Unlike those of a dict, the numbers and bools of such a class cannot be null."""
     cls = make_dataclass("Item", [("id", int), *((name, type(each)) for name, each in values.items())])
-    hollowcast.publish("items", [cls(1, **values)], key="id", allow_missing=True)
+    hollowcast.publish("items", [cls(1, **values)], key="id", allow_missing=["blocked", "is_blocked"])
 
 
 @pytest.mark.parametrize(("old", "new"), [(True, False), (False, True)])

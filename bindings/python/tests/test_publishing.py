@@ -171,7 +171,7 @@ def test_a_new_type_is_named_after_its_dataset():
         ([{"id": 1, "price": 1}], {}, "allow_shrink=True", {"allow_shrink": True}),
         ([{"id": 1, "price": 1}], {"max_shrink": "98%"}, "limit of 98", {"max_shrink": {"Item": "99%"}}),
         ([], {"allow_shrink": True}, "allow_empty=True", {"allow_empty": True}),
-        ([{"id": 1}], {"mode": "upsert"}, "allow_missing=True", {"allow_missing": True}),
+        ([{"id": 1}], {"mode": "upsert"}, 'allow_missing=["price"]', {"allow_missing": "price"}),
         ([{"id": 1, "prize": 1}], {"mode": "merge"}, "new_column=True", {"new_column": True}),
         ([{"id": 1, "price": 0.5}], {"allow_shrink": True}, 'columns={"price": "Float64"}', {"widen": True}),
         ([{"id": 1}], {"type": "Sale", "key": "id"}, "new_type=True", {"new_type": True}),
@@ -206,8 +206,8 @@ def test_data_that_looks_like_advice_stays_as_it_is():
         publish("items", [{"id": "--allow-empty"}, {"id": "--allow-empty"}], key="id")
     publish("items", [{"id": 1, "--allow-empty": 1, "no file": 1}], key="id")
     with refused(
-        "the frames of Item lack these columns: --allow-empty, no file; add them, or "
-        'pass allow_missing=True to store null, or drop_types="Item" to remove their fields'
+        "the source lacks these fields: --allow-empty, no file; restore them, or "
+        'pass allow_missing=["--allow-empty", "no file"]'
     ):
         publish("items", [{"id": 1}])
     with refused('(in a first version: columns={"--allow-empty": "Float64"})') as error:

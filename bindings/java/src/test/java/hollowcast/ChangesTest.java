@@ -70,7 +70,7 @@ class ChangesTest extends Fixture {
         Consumer consumer = dataset.publish("Row", "id", rows(3, id -> id)).open();
         State old = consumer.state();
         Files.writeString(folder.resolve("rows.jsonl"), String.join("\n", rows(3, id -> id)).replace("\"n", "\"m"));
-        run("publish", "rows.jsonl", "--type", "Row", "--key", "id", "--accept-break");
+        run("publish", "rows.jsonl", "--type", "Row", "--key", "id", "--accept-break", "--allow-missing=n");
         consumer.refresh();
         assertEquals(List.of(0L, 1L, 2L), ids(consumer.state().changesSince(old, "Row").changed()));
     }

@@ -82,7 +82,7 @@ class EvolutionTest extends Fixture {
     }
 
     @Test
-    void aLostFieldOrTypeIsReported() {
+    void aLostFieldOrTypeIsRefusedUntilItIsNamed() {
         @PrimaryKey("id")
         record Item(int id, double price, String title) { }
         @PrimaryKey("id")
@@ -91,19 +91,22 @@ class EvolutionTest extends Fixture {
         record Renamed(int id, double amount) { }
 
         dataset.publish(List.of(new Item(1, 19.5, "Tea")));
-        builder().typeName(Untitled.class, "Item").build().runCycle(cycle -> cycle.add(new Untitled(1, 19.5)));
-        contains("title", warnings);
-        ProducerBuilder renamed = builder().typeName(Renamed.class, "Item");
+        ProducerBuilder untitled = builder().typeName(Untitled.class, "Item");
+        Producer.Populator<Cycle> shorter = cycle -> cycle.add(new Untitled(1, 19.5));
+        contains("title", assertThrows(RefusedException.class, () -> untitled.build().runCycle(shorter)));
+        assertEquals(2, untitled.allowMissing().build().runCycle(shorter));
+
+        ProducerBuilder renamed = builder().typeName(Renamed.class, "Item").allowMissing().allowMissing("title");
         Producer.Populator<Cycle> records = cycle -> cycle.add(new Renamed(1, 19.5));
         var refusal = assertThrows(RefusedException.class, () -> renamed.build().runCycle(records));
-        contains("Item.price", refusal);
+        contains("price may have been renamed to amount", refusal);
         assertEquals("lost fields", refusal.findings().get(0).check());
-        assertEquals(2, refusal.getMessage().split("allowMissing").length);
-        assertEquals(3, renamed.allowMissing().build().runCycle(records));
+        assertEquals(3, renamed.allowMissing("price").build().runCycle(records));
 
-        warnings.clear();
-        builder().build().runCycle(records);
-        contains("Item", warnings);
+        contains("does not write Item",
+                assertThrows(RefusedException.class, () -> builder().build().runCycle(records)));
+        assertEquals(4, builder().arguments("--keep-type=Item").build().runCycle(records));
+        assertEquals(List.of(), warnings);
     }
 
     @Test
@@ -190,10 +193,10 @@ class EvolutionTest extends Fixture {
         dataset.like(producer.like).publish("Item", "id", """
                 {"id": 1, "price": 2, "size": {"width": 3}, "parts": [{"grams": 4, "count": 5}]}""");
         Producer.Populator<Cycle> records = cycle -> cycle.add(new Item(1, List.of(new Piece(4)), new Box(3)));
-        contains("Item.price", assertThrows(HollowcastException.class, () -> producer.build().runCycle(records)));
-        assertEquals(2, producer.allowMissing().build().runCycle(records));
-        assertEquals(1, warnings.size(), warnings::toString);
-        contains("Item.Parts.count (it reads as null), Item.price", warnings);
+        var refusal = assertThrows(RefusedException.class, () -> producer.build().runCycle(records));
+        List.of("price", "parts[].count").forEach(field -> contains(field, refusal));
+        assertEquals(2, producer.allowMissing("price", "parts[].count").build().runCycle(records));
+        assertEquals(List.of(), warnings);
     }
 
     @Test

@@ -60,7 +60,7 @@ abstract class Fixture {
                 struct Row $H.key(["id"]) { id @0 :Int32; %s }
                 """.formatted(fields));
         Files.write(folder.resolve("rows.jsonl"), records.map(one -> one.replace('\'', '"')).toList());
-        run("publish", Stream.concat(Stream.of("Row=rows.jsonl", "--schema=schema.capnp", "--allow-missing"),
+        run("publish", Stream.concat(Stream.of("Row=rows.jsonl", "--schema=schema.capnp", "--allow-missing=*"),
                 Stream.of(options)).toArray(String[]::new));
     }
 

@@ -275,7 +275,7 @@ class ProducerTest extends Fixture {
     @Test
     void fieldsComeAndGoButAChangedOneNeedsConsent() {
         dataset.publish(Item.class, "id", List.of(new Item(1, "Tea")));
-        builder().key(Wider.class, "id").typeName(Wider.class, "Item").build()
+        builder().key(Wider.class, "id").typeName(Wider.class, "Item").allowMissing("title").build()
                 .runIncrementalCycle(changes -> changes.add(new Wider(1.5, 2)));
         Table items = dataset.open().state().table("Item");
         assertEquals(Map.of("id", 1L, "title", "Tea"), items.get(1).toMap());
@@ -318,7 +318,8 @@ class ProducerTest extends Fixture {
         assertEquals(2, builder().build().runIncrementalCycle(changes -> changes.add(tea)));
         assertEquals(tea.titles, dataset.open().state().table("Titled").get(1).get("titles", Object.class));
 
-        builder().likeHollow(true).typeName(Titled.class, "Bridged").build().runCycle(cycle -> cycle.add(tea));
+        builder().likeHollow(true).typeName(Titled.class, "Bridged").arguments("--keep-type=Titled").build()
+                .runCycle(cycle -> cycle.add(tea));
         contains("\"titles\":[{\"key\":\"en\",\"value\":\"Tea\"}]", run("export", "--type=Bridged"));
     }
 

@@ -84,7 +84,7 @@ class UnfilledTest extends Fixture {
     void aNameThatMatchesSeveralFieldsIsRefused() throws Exception {
         record Exact(Long daily_quota) { }
 
-        publish("{\"id\": 1, \"daily_quota\": 500, \"DailyQuota\": 7}", "--allow-missing");
+        publish("{\"id\": 1, \"daily_quota\": 500, \"DailyQuota\": 7}", "--allow-missing=*");
         State state = dataset.open().state();
         rejects("dailyQuota matches several fields of Item, [daily_quota, DailyQuota]", () -> state.table(Item.class));
         assertEquals(new Exact(500L), state.table("Item", Exact.class).get(1));
