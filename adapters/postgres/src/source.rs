@@ -120,7 +120,10 @@ impl ChangeSource for PostgresSource {
             |catalogue: &Catalogue| newest.tags().get(CATALOGUE_TAG) == Some(&self.stamp(catalogue));
         let doubt = match Catalogue::read(&control, &self.database.exclusions).await?.filter(is_known) {
             _ if !position.leads_to(end) => "the database has failed over, or was restored".to_owned(),
-            None => "source.fill, the tables or source.columns have changed".to_owned(),
+            None => {
+                tracing::info!("source.fill, the tables or source.columns have changed");
+                return Ok(None);
+            }
             Some(catalogue) => match Slot::start(&control, &self.slot, position.lsn).await? {
                 Err(CopyAgain(gap)) => gap,
                 Ok(_) => {
