@@ -189,7 +189,7 @@ def start_at_once(site: Site, hosts: int) -> list[bool]:
         rows = "".join(f"{key},x{values.randbytes(500).hex()}\n" for key in range(records))
         (site.folder / "items.csv").write_text(f"id,text\n{rows}")
         for command in (
-            ["publish", "s3://source/items", "items.csv", "--type=Item", "--key=id"],
+            ["publish", "s3://source/items", "items.csv", "--type=Item", "--key=id", "--allow-shrink"],
             ["mirror", "s3://source/items", "s3://mirror/items"],
         ):
             if site.hollowcast("setup", *command).wait(DEADLINE_S):

@@ -42,7 +42,7 @@ impl Shop {
         let schema = schema_of("Item", "id", &releases)?;
         let store = store.map_or_else(|| Store::open(folder.path().join("data"), &[]), Ok)?;
         let dataset = store.dataset("shop")?;
-        let producer = Box::pin(Producer::builder(&dataset, schema.clone()).start()).await?;
+        let producer = Box::pin(Producer::builder(&dataset, schema.clone()).allow_shrink().start()).await?;
         Ok(Self { dataset, producer, schema, releases, folder })
     }
 
