@@ -18,6 +18,7 @@ use pyo3::pybacked::PyBackedBytes;
 
 use crate::error::Result;
 use crate::frame::Frame;
+use crate::last_run::{clear_refusal, store_refusal};
 use crate::location::Location;
 use crate::notes::Notes;
 use crate::outcome::Outcome;
@@ -37,8 +38,9 @@ struct Claim {
     options: CycleOptions,
     /// The types that the dataset does not have yet.
     new_types: Vec<String>,
-    /// Set if the version may allow fewer parts than its parent.
-    dataset: Option<Dataset>,
+    dataset: Dataset,
+    /// Whether the version may allow fewer parts than its parent.
+    sets_parts: bool,
 }
 
 /// What follows on the receipts of all tasks.
@@ -74,23 +76,29 @@ impl Driver {
         hollowcast::internal::workers::use_all_cores();
         run(py, RELEASE, async |interrupt| {
             let (publisher, mut cycle) = (options.publisher(&self.notes)?, options.cycle_options()?);
-            let (bus, mut stored) = (location.writers_bus()?, None);
-            let driver =
-                publisher.drive_next(options.producer(&location)?.bus(&bus), |newest, remembered| {
+            let (dataset, bus, mut stored) = (location.dataset()?, location.writers_bus()?, None);
+            let driver = publisher.drive_next(
+                options.producer(&dataset, &location)?.bus(&bus),
+                |newest, remembered| {
                     let mut input = options.input(frames, newest, interrupt)?;
                     input.sources.iter_mut().for_each(|source| source.value.stand_for_rows());
                     stored = newest.map(|newest| Arc::clone(newest.schema()));
                     publisher.prepare_next(input, newest, remembered)
-                });
-            let dataset = options.dataset_if_parts(&location)?;
-            let (driver, records) = Box::pin(driver).await?;
+                },
+            );
+            let started = Box::pin(driver).await;
+            if let Err(error) = &started {
+                store_refusal(&location, error, &self.notes).await;
+            }
+            let (driver, records) = started?;
             let columns = records.frame_columns();
             let Declared { types, drop_types, converts_to_text, .. } = records.into();
             let is_new =
                 |name: &&String| stored.as_ref().is_none_or(|stored| stored.find_type(name).is_none());
             let new_types = types.iter().filter(is_new).cloned().collect();
             cycle.drop_types = drop_types;
-            *self.slot() = Some(Claim { driver, bus, options: cycle, new_types, dataset });
+            let sets_parts = options.sets_parts();
+            *self.slot() = Some(Claim { driver, bus, options: cycle, new_types, dataset, sets_parts });
             Ok((types, columns?, converts_to_text))
         })
     }
@@ -108,7 +116,7 @@ impl Driver {
     fn commit(&mut self, py: Python<'_>, receipts: Vec<PyBackedBytes>) -> Result<Next> {
         let receipts = receipts.iter().map(|bytes| Receipt::from_bytes(bytes));
         let (receipts, notes) = (receipts.collect::<hollowcast::Result<Vec<_>>>()?, self.notes.clone());
-        let Claim { driver, options, new_types, dataset, .. } = self.claim()?;
+        let Claim { driver, options, new_types, dataset, sets_parts, .. } = self.claim()?;
         run(py, Duration::ZERO, async |_| {
             let (before, counts) = (driver.entry().clone(), driver.counts(&receipts)?);
             let empty = counts.iter().find(|(name, given, _)| *given == 0 && new_types.contains(name));
@@ -125,7 +133,8 @@ impl Driver {
                         counts.iter().filter_map(|(name, given, kept)| of_equal_rows(name, *given, *kept)),
                     );
                     let receipt = publication::Receipt::new(outcome, before, driver.entry().clone());
-                    if let Some(dataset) = dataset {
+                    clear_refusal(dataset, &receipt, &notes).await;
+                    if *sets_parts {
                         notes.add(of_published_parts(dataset, &receipt).await);
                     }
                     Next::Done(conclude(&receipt, &options.staging, &notes))

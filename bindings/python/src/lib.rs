@@ -20,6 +20,7 @@ mod frame;
 mod history;
 mod indexes;
 mod key;
+mod last_run;
 mod location;
 mod notes;
 mod operator;

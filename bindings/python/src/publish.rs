@@ -23,6 +23,7 @@ use pyo3::prelude::*;
 use crate::error::Failure;
 use crate::fork::note_directory;
 use crate::frame::Frame;
+use crate::last_run::{clear_refusal, store_refusal};
 use crate::location::Location;
 use crate::notes::Notes;
 use crate::outcome::Outcome;
@@ -109,11 +110,15 @@ pub(crate) fn publish(
     options.declarations = declarations.call0()?.extract()?;
     hollowcast::internal::workers::use_all_cores();
     run(py, RELEASE, async |interrupt| {
-        location
+        let outcome = location
             .announcing(async |bus| {
                 Box::pin(options.publish(&location, bus, frames, &typed, notes, interrupt)).await
             })
-            .await
+            .await;
+        if let (Err(error), false) = (&outcome, options.dry_run) {
+            store_refusal(&location, error, notes).await;
+        }
+        outcome
     })
 }
 
@@ -128,7 +133,8 @@ impl Options {
         interrupt: &Interrupt,
     ) -> Result<Outcome> {
         let (publisher, options) = (self.publisher(notes)?, self.cycle_options()?);
-        let producer = self.producer(location)?.bus(bus);
+        let dataset = location.dataset()?;
+        let producer = self.producer(&dataset, location)?.bus(bus);
         let draft = publisher.draft_next(producer, |newest, remembered| {
             let with_columns = self.with_columns_for(typed, newest, remembered)?.publisher(notes)?;
             let mut records =
@@ -149,7 +155,8 @@ impl Options {
             uploads_aborted().await;
         }
         let receipt = receipt?;
-        if let Some(dataset) = self.dataset_if_parts(location)? {
+        clear_refusal(&dataset, &receipt, notes).await;
+        if self.sets_parts() {
             notes.add(of_published_parts(&dataset, &receipt).await);
         }
         Ok(conclude(&receipt, &staging, notes))
@@ -186,14 +193,13 @@ impl Options {
         Ok(options)
     }
 
-    /// Returns the dataset if these options can change its number of parts.
-    pub(crate) fn dataset_if_parts(&self, location: &Location) -> Result<Option<Dataset>> {
-        self.parts.map(|_| location.dataset()).transpose()
+    /// Tells whether these options can change the number of parts of the dataset.
+    pub(crate) fn sets_parts(&self) -> bool {
+        self.parts.is_some()
     }
 
-    pub(crate) fn producer(&self, location: &Location) -> Result<ProducerBuilder> {
-        let mut producer =
-            Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
+    pub(crate) fn producer(&self, dataset: &Dataset, location: &Location) -> Result<ProducerBuilder> {
+        let mut producer = Producer::builder(dataset, Schema::default()).memory(location.memory());
         if let Some(deltas) = &self.deltas {
             producer = producer.deltas(deltas.parse()?);
         }
