@@ -29,7 +29,8 @@ fn homeless_agent(sandbox: &Sandbox) -> String {
 fn errors_have_codes() {
     let sandbox = published();
     let refused = publish(&sandbox, "");
-    let message = refused.stderr.trim_end().strip_prefix("error: ").unwrap();
+    let heading = "error: the version was refused by validators:\n  lost fields: ";
+    let message = refused.stderr.trim_end().strip_prefix(heading).unwrap();
     let findings = json!([{"check": "lost fields", "message": message}]);
     assert_eq!(refused.json(), json!({"outcome": "refused", "code": "lost-fields", "findings": findings}));
 

@@ -23,6 +23,8 @@ use crate::output::{bytes, message, print, print_json, redacted};
 const FAILED_CHECKS: &str = "failed-checks";
 const LOST_FIELDS: &str = "lost-fields";
 
+const LOST_FIELDS_CHECK: &str = "lost fields";
+
 /// Prints the result of a cycle, and the rings that `entry` holds at another version.
 pub(in crate::cmd) fn report(
     outcome: &CycleOutcome,
@@ -110,8 +112,16 @@ pub(super) fn report_lost_fields(error: &anyhow::Error) -> Result<()> {
     let refusal = error.downcast_ref::<hollowcast::Error>().filter(|error| error.lost_fields().is_some());
     let Some(refusal) = refusal else { return Ok(()) };
     let text = refusal.message().worded(command_line).redacted(redacted);
-    let finding = json!({"check": "lost fields", "message": text});
-    print_json(&json!({"outcome": "refused", "code": LOST_FIELDS, "findings": [finding]}))
+    let finding = |(check, message): (&str, &str)| json!({"check": check, "message": message});
+    let findings: Vec<_> = match refusal.downcast_ref() {
+        // Unlike the verdicts, the text names the readers of the fields. After its heading, it has a line for each finding.
+        Some(ProducerError::Refused(_)) => {
+            let lines = text.split("\n  ").skip(1);
+            lines.map(|line| finding(line.split_once(": ").unwrap_or((LOST_FIELDS_CHECK, line)))).collect()
+        }
+        _ => vec![finding((LOST_FIELDS_CHECK, text.as_str()))],
+    };
+    print_json(&json!({"outcome": "refused", "code": LOST_FIELDS, "findings": findings}))
 }
 
 /// Prints the result of a dry run. Returns the exit status of a refusal if the publication would be refused.
