@@ -383,7 +383,7 @@ pub trait ProducerBuilderInternals {
     #[must_use]
     fn warnings(self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self;
 
-    /// Makes each cycle obey the stored rules of the dataset, except for rollbacks.
+    /// Makes each cycle obey the stored rules of the dataset, except for rollbacks, unless the program skips them.
     #[must_use]
     fn stored_rules(self, compiler: RuleCompiler) -> Self;
 
@@ -413,7 +413,7 @@ impl ProducerBuilderInternals for ProducerBuilder {
     }
 
     fn stored_rules(mut self, compiler: RuleCompiler) -> Self {
-        (self.settings.rules.compiler, self.skips_rules) = (Some(compiler), None);
+        self.settings.rules.compiler = self.skips_rules.is_none().then_some(compiler);
         self
     }
 

@@ -351,6 +351,16 @@ async fn a_producer_that_cannot_check_the_rules_must_skip_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_publisher_keeps_the_choice_of_its_producer_to_skip_the_rules() {
+    let sandbox = with_rules(&PRICED);
+    let producer = builder(&Dataset::open(sandbox.dataset()).unwrap()).skip_stored_rules("a gift");
+    let standby = Publisher::new(InputOptions::default()).stand_by(producer).unwrap();
+    let mut producer = Box::pin(standby.start()).await.unwrap();
+    set_price(&mut producer, 0).await.unwrap();
+    producer.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_running_producer_notices_rules_that_it_cannot_check() {
     let sandbox = with_rules(&PRICED);
     sandbox.run("rules", &["--clear"]).succeeds();

@@ -24,6 +24,7 @@ const STORED: &str = "stored rule ";
 const NO_REFERENCES: &str = "the schema declares no reference that it could check";
 
 /// Makes `producer` obey the rules that `hollowcast rules` stores with its dataset. A [`Publisher`](super::Publisher) does this by itself.
+/// [`ProducerBuilder::skip_stored_rules`] overrides it.
 ///
 /// Each cycle then looks for new rules, which costs a request. It fails if they cannot be read, or if this release does not know one of them.
 ///
