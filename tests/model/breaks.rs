@@ -88,6 +88,7 @@ impl Chain {
                 _ => self.roll_back().await,
             }
         }
+        self.release_from_damaged(newest).await;
         self.tally.count("damaged");
     }
 

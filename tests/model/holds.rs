@@ -99,6 +99,26 @@ impl Chain {
         (self.choices.chance(14) && !is_lost).then(|| "not yet".to_owned())
     }
 
+    /// Releases the rings that are held at the damaged version at `place`, as they are if it is a rollback.
+    pub(crate) async fn release_from_damaged(&mut self, place: usize) {
+        for ring in ["", CANARY] {
+            if self.targets.of(ring).place == Some(place) {
+                assert!(self.targets.of(ring).is_held_by_rollback);
+                self.check_holds().await;
+                self.release(ring).await;
+            }
+        }
+    }
+
+    /// Declares the newest version good, and releases a ring that is held.
+    async fn release(&mut self, ring: &str) {
+        let mut operator = Operator::new(&self.dataset, "operator");
+        let released = operator.unpin_at(ring, Version(self.newest()), Staging::ByPolicy).await;
+        assert!(released.expect("the ring is unpinned").is_new);
+        self.targets.set(ring, Target { place: Some(self.versions.len() - 1), ..Target::default() });
+        self.check_holds().await;
+    }
+
     /// Pins a ring, or unpins it.
     pub(crate) async fn operate(&mut self) {
         let Some(place) = self.any_kept() else { return };
@@ -110,16 +130,7 @@ impl Chain {
         if hold.is_some() && self.choices.chance(if is_held_back { 85 } else { 75 }) {
             let left_alone = operator.unpin_if_held(ring, "another reason").await;
             assert!(!left_alone.expect("the operator answers").is_new);
-            let newest = Version(self.newest());
-            assert!(
-                operator
-                    .unpin_at(ring, newest, Staging::ByPolicy)
-                    .await
-                    .expect("the ring is unpinned")
-                    .is_new
-            );
-            self.targets.set(ring, Target { place: Some(self.versions.len() - 1), ..Target::default() });
-            self.check_holds().await;
+            self.release(ring).await;
             return self.tally.count(if is_held_back { "released a version held back" } else { "released" });
         }
         let version = Version(self.versions[place].number);

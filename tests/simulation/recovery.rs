@@ -120,6 +120,7 @@ impl Site {
         let name = self.choices.number().to_string();
         let builder = Producer::builder(dataset, schema())
             .allow_shrink()
+            .skip_stored_rules("the rules only have to survive")
             .memory(Memory::Heap)
             .takeover(TakeoverPolicy::TakeOver);
         let mut producer = builder.break_if_unreadable(options.accept_break).start().await?;
