@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use hollowcast::producer::{CycleOptions, Memory, ProducerBuilder, RemovedKeys};
+use hollowcast::producer::{CycleOptions, Memory, ProducerBuilder};
 use hollowcast::rollout::{Controller, Decision, Staging};
 use hollowcast::{Dataset, ErrorKind, Producer, Schema};
 use serde_json::Value;
@@ -26,7 +26,7 @@ pub(crate) async fn replay(incident: &Incident) -> Result<()> {
 }
 
 async fn at_once(incident: &Incident) -> Result<()> {
-    let mut site = Site::start(incident, |producer| producer).await?;
+    let mut site = Site::start(incident, ProducerBuilder::allow_shrink).await?;
     site.publish(incident, &(incident.bad)(), Staging::Now).await?;
     let fleet = site.wait_for_all(Health::was_hit).await?;
     site.supervisors.shutdown().await;
@@ -35,8 +35,8 @@ async fn at_once(incident: &Incident) -> Result<()> {
 }
 
 async fn with_plan(incident: &Incident) -> Result<()> {
-    // `hollowcast publish` has this validator by default, and no other.
-    let mut site = Site::start(incident, |producer| producer.validator(RemovedKeys)).await?;
+    // The producer has only the default checks, like `hollowcast publish`.
+    let mut site = Site::start(incident, |producer| producer).await?;
     let begun = Instant::now();
     let (outcome, reason) =
         match site.publish(incident, &(incident.bad)(), Staging::Plan(PLAN.parse()?)).await {

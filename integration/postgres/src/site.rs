@@ -166,7 +166,8 @@ impl Site {
 
     /// Returns the records of a type in the newest version, as `export` prints them, sorted by key.
     pub fn records(&self, type_name: &str) -> Result<Vec<Value>> {
-        let mut export = self.hollowcast(&["export", &self.dataset, "--sorted", "--type", type_name])?;
+        let mut export =
+            self.hollowcast(&["export", &self.dataset, "--version=latest", "--sorted", "--type", type_name])?;
         let lines = String::from_utf8(output_of(&mut export, b"")?)?;
         Ok(lines.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)
     }

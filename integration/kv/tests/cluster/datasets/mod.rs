@@ -68,10 +68,10 @@ impl Folder {
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    /// Waits until the export of the default namespace equals a scan.
+    /// Waits until the default namespace in the newest version equals a scan.
     async fn equals_scan(&self, cluster: &Cluster) -> Result<()> {
         eventually(async || {
-            let export = self.run("export", &["--type", "DefaultEntry"]).await?;
+            let export = self.run("export", &["--type", "DefaultEntry", "--version=latest"]).await?;
             let records =
                 export.lines().map(|line| serde_json::from_str::<BTreeMap<String, String>>(line).unwrap());
             let exported: BTreeMap<_, _> =
