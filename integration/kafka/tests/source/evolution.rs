@@ -60,7 +60,7 @@ pub(crate) fn old_avro_gets_the_defaults_and_aliases_of_the_newest_schema(site: 
             "stock": {"west": 2}, "spare": {"n": 9, "unit": "kg"}})
     };
     let (topic, mut service) = site.open(1, &[])?;
-    let settings = format!("{}{KEY}", registry.settings());
+    let settings = format!("{}{KEY}\nallow_missing = ['userName']", registry.settings());
     topic.put("a", old("a"))?;
     service.start(&settings)?;
     service.reaches("Item", json!([{"id": "a", "userName": "a", "parts": [{"n": 5}]}]))?;

@@ -16,7 +16,8 @@ pub(crate) fn changes_follow_the_replay_and_outlast_a_kill(site: &Site) -> Resul
     items.put("3", r#"{"id":3,"price":3}"#)?;
     items.remove("3")?;
     let mut service = Service::new(&site.program, &[("Item", &items), ("Shelf", &shelves)])?;
-    let settings = "[source]\nkey = ['Item=id']";
+    // The fourth item has new columns but no price, which looks like a rename.
+    let settings = "[source]\nkey = ['Item=id']\nallow_missing = ['Item=price']";
     service.start(settings)?;
     service.reaches("Item", json!([{"id": 1, "price": 5.0}, {"id": 2, "price": 2.5}]))?;
 
