@@ -124,7 +124,7 @@ pub(crate) fn unions_and_recursive_types_are_resolved_too(site: &Site) -> Result
         ("/schemas/ids/2", registered(&record("Item", new))),
     ])?;
     let (topic, mut service) = site.open(1, &[])?;
-    let settings = format!("{}{KEY}", registry.settings());
+    let settings = format!("{}{KEY}\nallow_missing = ['next', 'rebate']", registry.settings());
     topic.put("a", framed(1, &[long(1), long(10), long(1), long(0), bytes("none"), long(0)]))?;
     service.start(&settings)?;
     service.reaches(
@@ -217,12 +217,14 @@ pub(crate) fn a_nested_column_of_avro_is_lost_but_another_record_loses_none(site
     let (topic, mut service) = site.open(1, &[])?;
     let parts = [long(1), long(4), long(0)];
     topic.put("a", framed(1, &parts))?;
-    service.start(&format!("{}{KEY}", registry.settings()))?;
+    // The first note has a new column but no parts, which looks like a rename.
+    service.start(&format!("{}{KEY}\nallow_missing = ['parts']", registry.settings()))?;
     let item = |id: &str| json!({"id": id, "parts": [{"width": 4}]});
     service.reaches("Item", json!([item("a")]))?;
     topic.put("b", framed(2, &[bytes("hello")]))?;
     let b = json!({"id": "b", "text": "hello"});
     service.reaches("Item", json!([item("a"), b]))?;
+    service.start(&format!("{}{KEY}", registry.settings()))?;
     topic.put("c", framed(3, &parts))?;
     service.answers("/readyz", "the schema lacks the column parts[].width, which")?;
     // The application is rolled back.

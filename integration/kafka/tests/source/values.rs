@@ -150,7 +150,8 @@ pub(crate) fn nulls_in_lists_and_repeated_members_pass(site: &Site) -> Result<()
 pub(crate) fn empty_values_appear_when_their_column_gets_a_field(site: &Site) -> Result<()> {
     let (topic, mut service) = site.open(1, &[])?;
     topic.put("a", r#"{"box":{"side":1,"holes":[]},"maker":{}}"#)?;
-    service.start(KEY)?;
+    // The last message has a new column but no box, which looks like a rename.
+    service.start(&format!("{KEY}\nallow_missing = ['box']"))?;
     service.reaches("Item", json!([{"id": "a", "box": {"side": 1}}]))?;
     topic.put("b", r#"{"box":{"side":2,"holes":[7]}}"#)?;
     let b = json!({"id": "b", "box": {"side": 2, "holes": [7]}});
