@@ -50,7 +50,7 @@ pub(super) async fn run_tour(folder: &Path) -> Result<()> {
     return_to_old_versions(&tour, &mut consumer).await?;
 
     heading("7. A live producer is killed, and a standby producer takes over")?;
-    take_over(folder, &mut consumer).await?;
+    take_over(&tour, folder, &mut consumer).await?;
 
     heading("8. After all this, every stored version is intact")?;
     run(&tour, &["verify", &dataset_of(&tour)]).await?;
@@ -90,9 +90,11 @@ async fn return_to_old_versions(tour: &Tour, consumer: &mut ConsumerProcess) -> 
 }
 
 /// A producer publishes and is killed, and the standby producer takes over.
-async fn take_over(folder: &Path, consumer: &mut ConsumerProcess) -> Result<()> {
+async fn take_over(tour: &Tour, folder: &Path, consumer: &mut ConsumerProcess) -> Result<()> {
     let mut live = ProducerProcess::start("live producer", "04.csv.zst", folder).await?;
     live.publishes(ROLLED_BACK + 1).await?;
+    say("  (a complete version may bring back what a rollback removed, so it waits for an operator)")?;
+    run(tour, &["unpin", &dataset_of(tour), &(ROLLED_BACK + 1).to_string()]).await?;
     consumer.reaches(ROLLED_BACK + 1).await?;
     let mut standby = ProducerProcess::start("standby", "02.csv.zst", folder).await?;
     live.part.kill().await?;
