@@ -7,6 +7,7 @@
 use anyhow::{Context, Result};
 use hollowcast::consumer::Memory;
 use hollowcast::producer::{CycleOptions, Writer};
+use hollowcast::rollout::Staging;
 use hollowcast::{Consumer, Operator, Producer, Schema, Store};
 
 use generated::devices_capnp::{device, firmware};
@@ -72,9 +73,10 @@ impl Fleet {
             println!("  a device does not start, so version {restored} restores version {previous}");
         }
 
-        // Without pins, all consumers move to the newest version.
-        self.operator.unpin(CANARY).await?;
-        self.operator.unpin(EVERYONE).await?;
+        // A release names the version that is good. Without pins, all consumers move to the newest one.
+        for ring in [CANARY, EVERYONE] {
+            self.operator.unpin_at(ring, self.producer.version(), Staging::ByPolicy).await?;
+        }
         self.show("released").await
     }
 

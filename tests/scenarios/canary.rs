@@ -6,6 +6,7 @@ use hollowcast::announce::InProcessBus;
 use hollowcast::collections::{MapView, SetView};
 use hollowcast::consumer::Memory;
 use hollowcast::producer::{ChangeWriter, CycleOptions, DanglingReferences};
+use hollowcast::rollout::Staging;
 use hollowcast::state::{TypedReference, TypedTable};
 use hollowcast::{Consumer, Dataset, Operator, Producer, Result, Schema, State, Version};
 
@@ -134,8 +135,9 @@ async fn only_the_canary_sees_a_version_until_it_is_released_or_rolled_back() {
             serves(&canary, previous, &registry).await;
             producer.rollback(previous).await.unwrap();
         }
-        operator.unpin("canary").await.unwrap();
-        operator.unpin("").await.unwrap();
+        for ring in ["canary", ""] {
+            operator.unpin_at(ring, producer.version(), Staging::ByPolicy).await.unwrap();
+        }
         for reader in [&canary, &gateway] {
             serves(reader, producer.version(), &registry).await;
             assert_eq!(reader.consumer.read().fingerprint() == fingerprint, !is_released);
