@@ -242,7 +242,7 @@ pub(crate) fn a_nested_column_of_avro_is_lost_but_another_record_loses_none(site
 
 /// Releases before 0.2.0 stored offsets, but nothing about schemas. Messages without a schema lead to such a version too, and the topic is
 /// then filled again with those that an old release would have read.
-pub(crate) fn only_columns_that_were_lost_before_an_upgrade_are_accepted(site: &Site) -> Result<()> {
+pub(crate) fn columns_that_were_lost_before_and_after_an_upgrade_are_noticed(site: &Site) -> Result<()> {
     let (topic, mut service) = site.open(1, &[])?;
     let (a, b) = (json!({"n": 1, "m": 1, "early": 1}), json!({"n": 2, "m": 2}));
     topic.put("a", a.to_string())?;
@@ -260,5 +260,7 @@ pub(crate) fn only_columns_that_were_lost_before_an_upgrade_are_accepted(site: &
     service.start(KEY)?;
     service.logs("the schema lacks the column m, which")?;
     topic.put("b", connect(&integers(&["n", "m"]), json!({"n": 4, "m": 2})))?;
+    service.logs("the source lacks these fields: early;")?;
+    service.start(&format!("{KEY}\nallow_missing = ['early']"))?;
     service.reaches("Item", records(4))
 }

@@ -124,7 +124,7 @@ fn all_trials() -> Vec<(&'static str, Trial)> {
         evolution::old_rows_of_kafka_connect_get_defaults_but_keep_their_nulls,
         evolution::a_lost_column_is_refused_until_it_returns_or_is_accepted,
         evolution::a_nested_column_of_avro_is_lost_but_another_record_loses_none,
-        evolution::only_columns_that_were_lost_before_an_upgrade_are_accepted,
+        evolution::columns_that_were_lost_before_and_after_an_upgrade_are_noticed,
         renames::a_fill_ends_the_refusal_of_a_renamed_column,
         renames::a_fill_set_early_follows_keys_and_members,
         renames::a_fill_never_switches_back_to_a_reused_name,
