@@ -30,9 +30,10 @@ fn block<'a>(lines: &[&'a str], fence: &str) -> Vec<&'a str> {
 /// Every word of the sources, and all dependencies.
 fn names() -> BTreeSet<String> {
     let mut names = BTreeSet::new();
-    for (_, source) in ["src", "adapters", "cli/src", "cli/common/src", "kv", "records/src", "runtime/src", "service/src"]
-        .into_iter()
-        .flat_map(texts)
+    for (_, source) in
+        ["src", "adapters", "cli/src", "cli/common/src", "kv", "records/src", "runtime/src", "service/src"]
+            .into_iter()
+            .flat_map(texts)
     {
         let words = source.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         names.extend(words.map(str::to_owned));

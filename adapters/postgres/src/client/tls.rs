@@ -4,7 +4,6 @@ use std::io::ErrorKind;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
-use std::sync::Once;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use bytes::BytesMut;
@@ -45,7 +44,6 @@ pub(super) struct TlsOptions {
     /// `PGSSLCERT` is often set to a missing file, to turn the default off.
     may_lack_certificate: bool,
     key: Option<PathBuf>,
-    any_host_warning: Once,
 }
 
 /// What a login needs to know of the handshake.
@@ -90,7 +88,6 @@ impl TlsOptions {
             certificate: path("sslcert"),
             may_lack_certificate: given.is_from_variable("sslcert"),
             key: path("sslkey"),
-            any_host_warning: Once::new(),
         })
     }
 
@@ -196,15 +193,12 @@ impl TlsOptions {
             files.extend(account::in_home(".postgresql/root.crl"));
         }
         if roots.is_empty() {
+            ensure!(
+                self.mode != "verify-ca",
+                "sslmode=verify-ca without sslrootcert would accept a certificate of a public authority for any host; \
+                 set sslrootcert, or sslmode=verify-full"
+            );
             roots = from_der(webpki_root_certs::TLS_SERVER_ROOT_CERTS);
-            if self.mode == "verify-ca" {
-                self.any_host_warning.call_once(|| {
-                    tracing::warn!(
-                        "sslmode=verify-ca without sslrootcert accepts a certificate of a public authority for any host; \
-                         set sslmode=verify-full"
-                    );
-                });
-            }
         }
         store_of(roots, &files).map(Some)
     }

@@ -187,7 +187,6 @@ fn modes_default_files_and_revocations_are_obeyed() {
         for (case, reason) in [
             ("PGSSLMINPROTOCOLVERSION=TLSv1.3; URL?sslmode=require", "handshake"),
             ("URL?sslmode=verify-full&sslrootcert=ca.crt", "not for the host 127.0.0.1"),
-            ("URL?sslmode=verify-ca", "no trusted authority"),
             ("URL?sslmode=verify-ca", "for any host"),
             ("URL?sslrootcert=stranger.crt", "no trusted authority"),
             ("PGSSLCRL=lists/revoked.crl; URL?sslmode=require&sslrootcert=ca.crt", "revoked"),
