@@ -136,7 +136,7 @@ public final class Probe {
     private static Object decode(Class<?> type, String json) throws ReflectiveOperationException {
         var values = new ArrayList<Object>();
         for (RecordComponent member : type.getRecordComponents()) {
-            Matcher value = Pattern.compile('"' + member.getName() + "\": \"?([^\",}]+)").matcher(json);
+            Matcher value = Pattern.compile('"' + member.getName() + "\": \"?([^\",}]*)").matcher(json);
             String text = value.results().findFirst().orElseThrow().group(1);
             values.add(text.equals("null") ? null : switch (member.getType().getSimpleName()) {
                 case "long", "Long" -> Long.valueOf(text);

@@ -18,7 +18,8 @@ STEPS = 8
 
 def run_history(trial: Trial, seed: int) -> None:
     dice = random.Random(seed)
-    publish(trial, dice.choice(WRITERS), "Base")
+    first = dice.choice(WRITERS)
+    publish(trial, first, "Base")
     trial.check()
     for _ in range(STEPS):
         older = [
@@ -36,20 +37,16 @@ def run_history(trial: Trial, seed: int) -> None:
             case "widen" if trial.newest.fields["price"] == "Int64" and not trial.newest.unfilled:
                 widen(trial, dice.choice(WIDENING))
             case _:
-                publish(trial, dice.choice(fitting_writers(trial)), dice.choice(NARROW_SHAPES))
+                publish(trial, dice.choice(fitting_writers(trial, first)), dice.choice(NARROW_SHAPES))
         trial.check()
 
 
-def fitting_writers(trial: Trial) -> tuple[str, ...]:
+def fitting_writers(trial: Trial, first: str) -> tuple[str, ...]:
     """Returns the writers whose types fit the stored ones. For the others, each version would be a break."""
     if trial.newest.fields["price"] == "Float64":
         return WIDENING
-    # `--from` copies numbers that can be null, which those of a typed writer cannot.
-    return tuple(writer for writer in WRITERS if not (writer == "from" and has_typed_fields(trial)))
-
-
-def has_typed_fields(trial: Trial) -> bool:
-    return any(writer in TYPED for writer in trial.authors)
+    # `--from` copies numbers that can be null, which those of a typed `first` writer cannot. Added fields can.
+    return tuple(writer for writer in WRITERS if not (writer == "from" and first in TYPED))
 
 
 def publish(trial: Trial, writer: str, shape: str) -> None:

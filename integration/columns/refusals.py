@@ -36,12 +36,13 @@ class Source:
     shape: str = "Base"
     count: int = 100
     emptied: str = ""
-    """A column that is null in all records."""
+    """A column that is `blank` in all records."""
+    blank: str | None = None
 
     def input(self, writer: Writer, serial: int, *options: str) -> Input:
         columns = writer.columns_of(self.shape)
-        nulls = {self.emptied: None} if self.emptied else {}
-        records = [record | nulls for record in records_of(columns, serial, self.count)]
+        blanks = {self.emptied: self.blank} if self.emptied else {}
+        records = [record | blanks for record in records_of(columns, serial, self.count)]
         return Input(self.shape, columns, records, options)
 
 
@@ -91,8 +92,6 @@ class Row:
     prepare: Preparation = field(default=after(Source()))
     left_out: str = ""
     """A column of the source that consumers must not get."""
-    is_usage: bool = False
-    """Whether an option is wrong, and not the source. Like any wrong usage, that leaves no trace in the dataset."""
 
     def run(self, trial: Trial, writer: str) -> None:
         self.prepare(trial, trial.writer(writer))
@@ -113,8 +112,6 @@ class Row:
             trial.expect(not outcome.is_published, f"the dry run passes: {outcome.said}")
             trial.expect(self.is_in(outcome.said), f"the refusal lacks {self.refusal!r}: {outcome.said}")
             trial.expect(content(trial, writer) == before, "the refusal has changed the dataset")
-        if self.is_usage:
-            return
         # A service stores its refusal a moment after it has logged it.
         found = poll(lambda: problems(trial), self.is_shown, PATIENCE_SECONDS if writer.is_service else 0)
         trial.expect(self.is_shown(found), f"status lacks {self.refusal!r}: {found!r}")
@@ -203,6 +200,15 @@ REFUSALS = [
         "allow-missing=stock",
         ("allow-missing",),
     ),
+    # In CSV, an empty cell is null.
+    Row(
+        "empty each text of a column",
+        but(COMPLETE, "CSV"),
+        Source(emptied="title", blank=""),
+        "title",
+        "allow-missing=title",
+        ("allow-missing",),
+    ),
     Row("rename a text", GATED, Source("TitleAsName"), "title", "allow-missing=title", ("allow-missing",)),
     Row("rename a number", GATED, Source("PriceAsCost"), "price", "allow-missing=price", ("allow-missing",)),
     Row("rename, and fill the field", FILLING, Source(), consent="fill=price=cost"),
@@ -231,25 +237,7 @@ REFUSALS = [
         None,
         prepare=OMITS_QUOTA,
     ),
-    Row(
-        "rename a type, and add it",
-        ("produce", *DECLARING),
-        Source(),
-        "Product",
-        "new-type",
-        (),
-        HAS_PRODUCTS,
-    ),
-    Row(
-        "name another type",
-        but(FILES, "produce"),
-        Source(),
-        "Product",
-        "new-type",
-        (),
-        HAS_PRODUCTS,
-        is_usage=True,
-    ),
+    Row("rename a type, and add it", (*FILES, *DECLARING), Source(), "Product", "new-type", (), HAS_PRODUCTS),
     Row(
         "rename a type, and keep the old one",
         but(TYPED, *PYTHON),

@@ -21,8 +21,6 @@ class Trial:
         """Those of each program that has fitted a version."""
         self.versions: dict[int, Version] = {}
         self.newest, self.pinned = NOTHING, 0
-        self.authors: set[str] = set()
-        """The writers that have added fields."""
         self.said = ""
         """The messages of the last writer."""
         self.steps: list[str] = []
@@ -47,8 +45,6 @@ class Trial:
         outcome = writer.publish(Input(shape, columns, records, options))
         lost = self.newest.filled - fields_of(columns).keys()
         if outcome.is_published:
-            if fields_of(columns).keys() - self.newest.fields.keys():
-                self.authors.add(kind)
             self.add(self.newest.after(columns, records), outcome)
             if not self.pinned and any("rolls back" in step for step in self.steps):
                 # A rollback holds the complete version after it.
