@@ -49,6 +49,8 @@ class Row:
     """One for each of the KINDS."""
     is_break: bool = False
     """Whether the later version declares the type anew."""
+    begins_good: bool = False
+    """Whether a good version precedes the one to go back to. Otherwise the price is an added field, and so nullable."""
 
     def run(self, trial: Trial, way: str) -> None:
         if way == "publish":
@@ -56,10 +58,13 @@ class Row:
             programs = start_programs(trial.site.probes, trial.url)
             publish(trial, self.next, self.is_break)
         else:
+            if self.begins_good:
+                publish(trial, self.good)
             publish(trial, self.next)
+            target = trial.newest_number()
             publish(trial, self.good, self.is_break)
             programs = start_programs(trial.site.probes, trial.url)
-            self.go_back(trial, way, programs)
+            self.go_back(trial, way, target, programs)
         for program in programs:
             found, allowed = program.follow(self.good.price, self.next.price), self.allowed(program)
             trial.expect(found in allowed, f"{program.name} {found}; right: {sorted(allowed)}")
@@ -83,7 +88,7 @@ class Row:
             allowed = {in_go} if program.language == "Go" else anywhere
             trial.expect(found in allowed, f"{program.name} {found} for {key}; right: {sorted(allowed)}")
 
-    def go_back(self, trial: Trial, way: str, programs: list[Program]) -> None:
+    def go_back(self, trial: Trial, way: str, target: int, programs: list[Program]) -> None:
         """The command always takes effect, but it fails and names the programs that need what the version lacks."""
         needing = [program.name for program in programs if program.kind == "needs"]
 
@@ -92,9 +97,9 @@ class Row:
             return [name for name in needing if name not in listing]
 
         assert not poll(unreported, operator.not_, PATIENCE_SECONDS), f"there is no report of {unreported()}"
-        trial.steps.append(f"{way} 1")
+        trial.steps.append(f"{way} {target}")
         options = ["--accept-break"] if way == "rollback" and self.is_break else []
-        done = trial.site.run(way, trial.url, "1", *options)
+        done = trial.site.run(way, trial.url, str(target), *options)
         statuses = [SOME_REFUSE] if self.next is NO_PRICE else [0, SOME_REFUSE] if self.is_break else [0]
         trial.expect(done.returncode in statuses, f"has the exit status {done.returncode}: {done.stderr}")
         unnamed = [name for name in needing if self.next is NO_PRICE and name not in done.stderr]
@@ -117,7 +122,7 @@ ALL_WAYS, UNFILLING = ("publish", "pin", "rollback"), ("publish", "rollback")
 READS = [
     Row("a stored 0", GOOD, ZERO, ALL_WAYS, (VALUE, VALUE, VALUE, VALUE, VALUE)),
     Row("null", NULLABLE, WITH_NULL, ALL_WAYS, (FAILS, FAILS, NULL, REFUSES, NULL)),
-    Row("unfilled number", GOOD, NO_PRICE, UNFILLING, (REFUSES, FAILS, NULL, FAILS, NULL)),
+    Row("unfilled number", GOOD, NO_PRICE, UNFILLING, (REFUSES, FAILS, NULL, FAILS, NULL), begins_good=True),
     Row("unfilled nullable", NULLABLE, NO_PRICE, UNFILLING, (REFUSES, FAILS, NULL, REFUSES, NULL)),
     Row("not added yet", GOOD, NO_PRICE, ("pin",), (REFUSES, FAILS, NULL, REFUSES, NULL)),
     Row("dropped", GOOD, NO_PRICE, ("publish",), (REFUSES, FAILS, NULL, REFUSES, REFUSES), is_break=True),
