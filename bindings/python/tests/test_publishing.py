@@ -1,8 +1,11 @@
 """Frames, their values, and the checks of a new version."""
 
 import datetime as dt
+import json
 import math
+import os
 import re
+import subprocess
 import uuid
 from decimal import Decimal
 
@@ -221,6 +224,22 @@ def test_a_stored_refusal_names_keyword_arguments(publish_items, command):
     with refused("allow_shrink=True"):
         publish("items", [{"id": 1, "price": 1}])
     assert "or pass allow_shrink=True" in command("versions", "items")
+
+
+def test_status_shows_a_frame_that_lacks_a_column_until_a_run_succeeds():
+    def problems():
+        status = [os.environ["COMMAND_LINE"], "status", "items", "--json"]
+        findings = json.loads(subprocess.run(status, capture_output=True, check=False).stdout)["findings"]
+        return [finding["kind"] for finding in findings if finding["severity"] == "problem"]
+
+    frame = pa.table({"id": [1], "price": [5]})
+    publish("items", frame, key="id")
+    for dry_run, expected in [(True, []), (False, ["publish_failed"])]:
+        with refused("lack these columns: price"):
+            publish("items", frame.select(["id"]), dry_run=dry_run)
+        assert problems() == expected
+    assert not publish("items", frame).published
+    assert problems() == []
 
 
 def test_a_uuid_becomes_text():
