@@ -16,7 +16,8 @@ use crate::invalid;
 /// Followed by the type and the field.
 const FILLED_TAG: &str = "postgres.filled.";
 
-/// Keeps each field with the column that has filled it in the version with the tags `parent`, and returns the next tags.
+/// Keeps each field with the column that has filled it in the version with the tags `parent`, and returns the next
+/// tags.
 pub(crate) fn continue_from(
     parent: &Tags,
     table: &Table,

@@ -91,7 +91,8 @@ func AllowMissing(fields ...string) Option {
 	}
 }
 
-// KeepType allows a version that adds a type to leave this stored type as it is, because the new one does not replace it.
+// KeepType allows a version that adds a type to leave this stored type as it is, because the new one does not replace
+// it.
 func KeepType(name string) Option { return flag("--keep-type=" + name) }
 
 // DropType removes a stored type with its records.

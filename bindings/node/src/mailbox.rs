@@ -16,7 +16,8 @@ use crate::shortage::Wait;
 /// How often a thread that waits for `accept` looks for other work of its pool.
 const LOOK_FOR_WORK: Duration = Duration::from_millis(5);
 
-/// Calls a function of JavaScript soon, unless its thread has ended. It starts without keeping the event loop alive, and its queue has room for one call.
+/// Calls a function of JavaScript soon, unless its thread has ended. It starts without keeping the event loop alive,
+/// and its queue has room for one call.
 pub(crate) type Doorbell = ThreadsafeFunction<(), (), (), Status, false, true, 1>;
 
 #[expect(clippy::large_enum_variant, reason = "only a few events wait at a time")]

@@ -44,13 +44,15 @@ pub(crate) fn handle_of(value: Unknown<'_>) -> Result<usize> {
     argument(value).map(|number: f64| number as usize)
 }
 
-/// Reads a value that may have another type. The type comes first, because `napi` formats a message for each failed conversion.
+/// Reads a value that may have another type. The type comes first, because `napi` formats a message for each failed
+/// conversion.
 #[inline(always)]
 pub(crate) fn as_a<T: FromNapiValue + TypeName>(value: Unknown<'_>) -> Option<T> {
     (value.get_type().ok()? == T::value_type()).then(|| T::from_unknown(value).ok())?
 }
 
-/// Reads a safe integer or a bigint. One of more than 127 bits becomes the largest that fits, which no integer field can hold.
+/// Reads a safe integer or a bigint. One of more than 127 bits becomes the largest that fits, which no integer field
+/// can hold.
 #[inline(always)]
 pub(crate) fn as_integer(value: Unknown<'_>) -> Option<i128> {
     match value.get_type().ok()? {

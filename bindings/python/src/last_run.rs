@@ -1,4 +1,5 @@
-//! Tells `status` about frames that are refused for their columns. That happens before the gate, so the log has no trace of it.
+//! Tells `status` about frames that are refused for their columns. That happens before the gate, so the log has no
+//! trace of it.
 
 use hollowcast::internal::loader::Chain;
 use hollowcast::internal::log::{FailureCause, PublishOutcome};

@@ -187,7 +187,8 @@ fn a_path_of_another_system_does_not_become_a_local_folder() {
 mod busy {
     use super::*;
 
-    /// The check of removed keys refused what an explicit `--max-shrink 80%` allows, because it knew only its own limit.
+    /// The check of removed keys refused what an explicit `--max-shrink 80%` allows, because it knew only its own
+    /// limit.
     #[test]
     fn a_higher_limit_raises_the_check_of_removed_keys() {
         let sandbox = published(&numbered(0..200, "1"));

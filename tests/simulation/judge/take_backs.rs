@@ -1,4 +1,5 @@
-//! A version that was taken back or withdrawn stays away. The judge replays the whole log, where the library searches it.
+//! A version that was taken back or withdrawn stays away. The judge replays the whole log, where the library searches
+//! it.
 
 use hollowcast::Version;
 use hollowcast::internal::log::{EntryKind, LogEntry, RolloutState};
@@ -43,7 +44,8 @@ impl Judge {
         }
     }
 
-    /// Tells whether a person's pin or abort has kept everyone from a version that was the newest then, and no unpin has followed.
+    /// Tells whether a person's pin or abort has kept everyone from a version that was the newest then, and no unpin
+    /// has followed.
     fn is_withdrawn(&self) -> bool {
         let mut earlier = None;
         self.entries_from(self.first).fold(false, |was_withdrawn, entry| {

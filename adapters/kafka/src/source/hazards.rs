@@ -1,6 +1,7 @@
 //! Finds the signs that Debezium or Kafka Connect loses data, in the messages that `--check` reads.
 //!
-//! A correct connector can show the same signs, and the messages are published as they are. So only `--check` names them.
+//! A correct connector can show the same signs, and the messages are published as they are. So only `--check` names
+//! them.
 
 use std::sync::Arc;
 

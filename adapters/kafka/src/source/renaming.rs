@@ -61,7 +61,8 @@ impl FillSetting {
         self.switches().state(tags);
     }
 
-    /// Asks for a replay if messages were renamed wrongly since the last call. Partitions are not read in the order of time.
+    /// Asks for a replay if messages were renamed wrongly since the last call. Partitions are not read in the order of
+    /// time.
     pub(super) fn ensure_in_order(&self) -> Result<(), CopyAgain> {
         match self.has_late_switch.swap(false, Ordering::Relaxed) {
             true => Err(CopyAgain(

@@ -1,4 +1,5 @@
-//! Encrypts a connection with OpenSSL, as libpq does. Files are read each time, so renewed certificates need no restart.
+//! Encrypts a connection with OpenSSL, as libpq does. Files are read each time, so renewed certificates need no
+//! restart.
 
 use std::io::ErrorKind;
 use std::net::IpAddr;
@@ -234,7 +235,8 @@ fn store_of(roots: Vec<X509>, lists: &[PathBuf]) -> Result<X509Store> {
     let mut store = X509StoreBuilder::new()?;
     roots.into_iter().try_for_each(|root| store.add_cert(root))?;
     for path in lists {
-        // OpenSSL would not say what to do about a file that it cannot read, and its crate panics unless a path is UTF-8.
+        // OpenSSL would not say what to do about a file that it cannot read, and its crate panics unless a path is
+        // UTF-8.
         account::read("sslcrl", path)?;
         let name = path
             .to_str()

@@ -1,8 +1,8 @@
 //! Protobuf keys and values, decoded by the user's descriptor set.
 //!
 //! At startup, [`settings`] finds the named messages among the [`types`] of the set, and derives the [`kinds`] that
-//! declare the fields of the dataset. The crate `prost-reflect` decodes each message, and the [`transcoder`] writes it as
-//! JSON, which needs no further conversion.
+//! declare the fields of the dataset. The crate `prost-reflect` decodes each message, and the [`transcoder`] writes it
+//! as JSON, which needs no further conversion.
 //!
 //! One descriptor set decodes old and new messages alike. So another set causes a replay, unless its field [`numbers`]
 //! contradict those of the dataset. The schemas of the [`writers`] must fit it too.

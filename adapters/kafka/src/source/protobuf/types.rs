@@ -11,7 +11,8 @@ use xxhash_rust::xxh3::Xxh3;
 /// The types of a descriptor set, as `protoc` and `buf` write it.
 pub(super) struct Types {
     pub(super) pool: DescriptorPool,
-    /// The same types with 64 bits for each varint. The library would silently cut a value that is too wide for its field.
+    /// The same types with 64 bits for each varint. The library would silently cut a value that is too wide for its
+    /// field.
     wide: DescriptorPool,
     /// The files that use editions, whose features change the presence and the encoding of fields.
     unsupported: HashSet<String>,
