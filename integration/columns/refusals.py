@@ -118,7 +118,8 @@ class Row:
 
     def is_shown(self, status: str) -> bool:
         """Of an input that is refused by its header, the dataset keeps only the kind of the problem."""
-        return self.is_in(status) or "columns of its input are missing or renamed" in status
+        outlines = ("columns of its input are missing or renamed", "new columns beside omitted ones")
+        return self.is_in(status) or any(outline in status for outline in outlines)
 
     def is_in(self, text: str) -> bool:
         return bool(re.search(self.refusal, text, re.DOTALL))

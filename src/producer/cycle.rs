@@ -140,7 +140,7 @@ impl Producer {
             self.loader.reserve(Purpose::Producer, Some(&newest)).await;
         }
         let error = outcome.as_ref().err().and_then(|error| error.downcast_ref::<ProducerError>());
-        if let Some(reasons) = error.and_then(|error| error.worded_findings(self.settings.wording)) {
+        if let Some(reasons) = error.and_then(|error| error.stored_findings(self.settings.wording)) {
             self.record_refusal(message, reasons).await;
         }
         match outcome {

@@ -151,7 +151,9 @@ impl Gate {
             some_names(omitted),
             some_names(&new)
         );
-        Some(self.doubt(name, &facts, option))
+        let mut finding = self.doubt(name, &facts, option);
+        finding.is_private = self.source == SourceKind::Files;
+        Some(finding)
     }
 
     /// Refuses new columns that another type omits, if the version does not write that type. It may have been renamed.

@@ -47,6 +47,8 @@ pub struct Finding {
     remedy: Option<Message>,
     /// The fields that would lose their values, under their names in manifests.
     lost_fields: Vec<String>,
+    /// Whether it names columns of a file, which are private values if the file has lost its header.
+    pub(in crate::producer) is_private: bool,
 }
 
 impl Finding {

@@ -94,7 +94,7 @@ mod busy {
         let cases = [
             (format!("echo {SALARY},1,6"), "source.command:1: a row or a value is invalid"),
             (format!("echo id,salary,n; echo 1,5,x{SALARY}"), "source.command:2: a value does not fit"),
-            (format!("echo id,x{SALARY},n; echo 1,5,6"), "source.command: the input does not fit"),
+            (format!("echo id,x{SALARY},n; echo 1,5,6"), "new columns beside omitted ones"),
             (format!("echo {SALARY} >&2; exit 7"), "source.command failed with exit status: 7;"),
         ];
         let producers =
