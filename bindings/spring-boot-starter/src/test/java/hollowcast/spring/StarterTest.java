@@ -214,7 +214,8 @@ class StarterTest {
         start();
         Consumer consumer = context.getBean(Consumer.class);
         items.publish("Shop", "id", "{\"id\": 1}");
-        for (List<String> command : List.of(List.of("pin", items.url(), "1"), List.of("unpin", items.url(), "latest"))) {
+        var commands = List.of(List.of("pin", items.url(), "1"), List.of("unpin", items.url(), "latest"));
+        for (List<String> command : commands) {
             var line = new ArrayList<>(List.of(System.getenv("HOLLOWCAST_PROGRAM"), "--state-dir", folder + "/state"));
             line.addAll(command);
             assertEquals(0, new ProcessBuilder(line).start().waitFor());
