@@ -112,8 +112,11 @@ pub(crate) fn columns_of<'s>(
         for field in StoredField::of_struct(schema, index) {
             let column = format!("{prefix}{}", field.path);
             if let Some(inner) = field.inner_struct().filter(|_| descends(&field)) {
-                let elements =
-                    if matches!(field.field.value_type(), Some(Type::List(_))) { "[]" } else { "" };
+                let levels = std::iter::successors(field.field.value_type(), |level| match level {
+                    Type::List(element) => Some(element.as_ref()),
+                    _ => None,
+                });
+                let elements = "[]".repeat(levels.skip(1).count());
                 open.push((inner, format!("{column}{elements}.")));
             }
             found.push((column, field));

@@ -271,7 +271,7 @@ mod busy {
         for (open, close, column, options) in [
             ("", "", "v", &[][..]),
             ("[", "]", "v[]", &[]),
-            (r#"{"in":[["#, "]]}", "v.in[]", &[]),
+            (r#"{"in":[["#, "]]}", "v.in[][]", &[]),
             (r#"{"ulm":"#, "}", "v[].value", &["--column", "v=map"]),
         ] {
             let items = |taxed: usize, tagged: usize| {
