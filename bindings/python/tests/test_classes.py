@@ -273,8 +273,8 @@ def test_a_class_cannot_publish_an_omitted_column(publish_json):
     ]:
         with pytest.raises(InvalidError, match=f"omits the column {column} of Item"):
             hollowcast.publish("items", [item], **options)
-    harmless = dataclass_of(id=int, offers=list[public])(1, [])
-    assert hollowcast.publish("items", [harmless], allow_missing="offers[].id").published
+    harmless = dataclass_of(id=int, offers=list[public])(1, [public(1, 2)])
+    assert hollowcast.publish("items", [harmless]).published
 
 
 @pytest.mark.parametrize(

@@ -99,7 +99,7 @@ fn lost_again(gate: &Gate, candidate: &Candidate<'_>, index: usize, records: u64
     let applies = gate.source == SourceKind::Files || gate.source == SourceKind::Program && is_complete;
     let fields = listed.get(name).into_iter().flatten().filter(|field| unfilled.contains(name, field));
     let mut fields: HashSet<String> = fields.cloned().collect();
-    if !applies || fields.is_empty() {
+    if !applies || fields.is_empty() || candidate.after().tables()[index].is_empty() {
         return Vec::new();
     }
     // The changes show at little cost that nothing is lost, unless the cycle has replaced all records.
