@@ -112,7 +112,7 @@ fn farewell(tour: &Tour) -> Result<()> {
         format!("diff {dataset} 1 {DAMAGED} --summary"),
         format!("get {dataset} KJFK --version 2"),
         format!("stats {dataset}"),
-        format!("retain {dataset} --keep 1 --max-age 0s --dry-run"),
+        format!("retain {dataset} --keep 2 --max-age 0s --dry-run"),
         format!("log {dataset}"),
     ] {
         say(&format!("  {program} {line}"))?;
