@@ -161,14 +161,16 @@ impl ProducerError {
     pub(super) fn stored_findings(&self, wording: Wording) -> Option<Vec<String>> {
         const WITHHELD: &str = "omitted columns: the files have new columns beside omitted ones; only the writer's own error names them";
         match self {
-            Self::Refused(verdicts) if verdicts.iter().flat_map(|it| &it.findings).any(|it| it.is_private) => {
+            Self::Refused(verdicts)
+                if verdicts.iter().flat_map(|it| &it.findings).any(|it| it.is_private) =>
+            {
                 Some(vec![WITHHELD.to_owned()])
             }
             _ => self.worded_findings(wording),
         }
     }
 
-    pub(super) fn worded_findings(&self, wording: Wording) -> Option<Vec<String>> {
+    fn worded_findings(&self, wording: Wording) -> Option<Vec<String>> {
         let findings = match self {
             Self::Refused(verdicts) => findings(verdicts).collect(),
             Self::Emptied { .. } | Self::NothingStated => vec![Message::of(self)],
