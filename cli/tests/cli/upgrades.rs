@@ -105,7 +105,8 @@ fn commands_continue_the_work_of_the_other_release() {
 #[test]
 #[ignore = "needs the last release"]
 fn a_standby_takes_over_from_the_other_release_while_consumers_of_both_follow() {
-    for [first, second] in both_ways() {
+    // Only the newer release takes a version in `unpin`.
+    for ([first, second], good) in both_ways().into_iter().zip([&["latest"][..], &[]]) {
         let change = |turn| first.file("airports.csv", airports(ROWS, turn));
         change(1);
         let active = produce(&first, "active");
@@ -122,7 +123,7 @@ fn a_standby_takes_over_from_the_other_release_while_consumers_of_both_follow() 
         all_serve(2);
         first.run("pin", &["1"]).succeeds();
         all_serve(1);
-        second.run("unpin", &["latest"]).succeeds();
+        second.run("unpin", good).succeeds();
 
         let returned = produce(&first, "returned");
         returned.logs("standing by");
