@@ -41,7 +41,8 @@ impl StateChange {
 
     /// Finds the keys of a type whose records were added, removed or changed, however many versions lie between the states.
     ///
-    /// After deltas, this reads the records that changed since the base was written. After a snapshot, it reads all records of the type.
+    /// After deltas, this reads only their records. If a compaction lies between the states, it reads all that the
+    /// compaction has merged, and after a snapshot all records of the type.
     /// [`Difference::between`](crate::tools::Difference::between) returns the records themselves, also for types without a key.
     ///
     /// Of a partial type, these are the keys of the part. A new key seed adds and removes the keys that it moves between the parts.

@@ -102,6 +102,10 @@ impl LiveSection {
     fn rows(&self) -> impl Iterator<Item = u32> {
         (0..self.section.len()).filter(|row| !self.dead.get(u64::from(*row)))
     }
+
+    fn part(&self) -> impl Iterator<Item = Row<'_>> {
+        self.rows().map(|row| self.section.row(row))
+    }
 }
 
 impl Overlay {
@@ -161,9 +165,29 @@ impl Overlay {
         })
     }
 
-    /// Iterates over the live rows of each section.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = impl Iterator<Item = Row<'_>>> {
-        self.live_sections().map(|(_, live)| live.rows().map(|row| live.section.row(row)))
+    /// Iterates over the live rows of each section that `other` does not share.
+    pub(crate) fn parts_unlike<'o>(
+        &'o self,
+        other: Option<&'o Self>,
+    ) -> impl Iterator<Item = impl Iterator<Item = Row<'o>>> {
+        let sections = self.live_sections();
+        let own =
+            sections.filter(move |(number, live)| other.and_then(|it| it.shared(*number, live)).is_none());
+        own.map(|(_, live)| live.part())
+    }
+
+    /// Iterates over the live rows of the sections that `other` shares, if they are dead there.
+    pub(super) fn rows_dead_in<'o>(&'o self, other: &'o Self) -> impl Iterator<Item = Row<'o>> {
+        let shared =
+            self.live_sections().filter_map(|(number, live)| Some((live, other.shared(number, live)?)));
+        shared.flat_map(|(live, there)| {
+            there.dead.set_since(&live.dead).map(|row| live.section.row(row as u32))
+        })
+    }
+
+    /// Returns the section `number` if it is the one of `live`. After a rollback, a number can stand for another one.
+    fn shared(&self, number: u32, live: &LiveSection) -> Option<&LiveSection> {
+        self.sections.get(number as usize)?.as_ref().filter(|own| Arc::ptr_eq(&own.section, &live.section))
     }
 
     /// Iterates in parallel over the live rows that were added since `earlier`, a previous state of this overlay.
@@ -310,5 +334,36 @@ impl Overlay {
             }
             Level::Merged(directory) => directory.len(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::State;
+    use crate::state::testing::{Items, base_of, step};
+
+    /// Returns the items that a comparison of `state` with `other` reads.
+    fn unlike(state: &State, other: &State) -> Items {
+        let rows = state.tables()[0].par_rows_unlike(Some(&other.tables()[0]));
+        rows.map(|row| (row.reader().u64(0), row.reader().u64(1))).collect()
+    }
+
+    /// Listing one change took as long as all changes since the base, because each row of the overlay was compared.
+    #[test]
+    fn a_comparison_reads_only_the_rows_that_the_states_do_not_share() {
+        let first: Items = (1..=100).map(|id| (id, 1)).collect();
+        let second: Items = (1..=100).map(|id| (id, if id <= 60 { 2 } else { 1 })).collect();
+        let shared = step(&base_of(&first), &first, &second);
+        let changed = |changes: &[(u64, u64)]| {
+            let items = second.clone().into_iter().chain(changes.iter().copied()).collect();
+            step(&shared, &second, &items)
+        };
+        // Both give the same number to their new section.
+        let (one, other) = (changed(&[(5, 3), (90, 3)]), changed(&[(6, 4)]));
+        assert_eq!(unlike(&one, &shared), Items::from([(5, 3), (90, 3)]));
+        assert_eq!(unlike(&shared, &one), Items::from([(5, 2), (90, 1)]));
+        assert_eq!(unlike(&one, &other), Items::from([(5, 3), (6, 2), (90, 3)]));
+        assert_eq!(unlike(&other, &one), Items::from([(5, 2), (6, 4), (90, 1)]));
     }
 }

@@ -14,7 +14,7 @@ impl RangeSums {
         Self::new(count).with_rows(table, table.par_rows(), Self::add)
     }
 
-    /// Turns the sums of `before` into those of `after`. If both have the same base, only the changes since that base are read.
+    /// Turns the sums of `before` into those of `after`. If both have the same base, only the rows that differ are read.
     pub(crate) fn moved(self, before: &Table, after: &Table) -> Result<Self, RowError> {
         if !Arc::ptr_eq(&before.base, &after.base) {
             return Self::of_table(after, self.each().len() as u32);

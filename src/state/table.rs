@@ -312,15 +312,18 @@ impl Table {
         self.par_rows_unlike(None)
     }
 
-    /// Iterates in parallel over the records that `other` may lack: all of them, or only the changes if both tables have the same base.
+    /// Iterates in parallel over the records that `other` may lack. Of the base and the sections that both tables
+    /// share, these are only the rows that are dead in `other`.
     pub(crate) fn par_rows_unlike<'t>(
         &'t self,
         other: Option<&'t Self>,
     ) -> impl ParallelIterator<Item = Row<'t>> {
         let related = other.filter(|other| Arc::ptr_eq(&self.base, &other.base));
         let shards = if related.is_some() { 0 } else { self.base.shards().len() };
-        let parts: Vec<_> = self.parts_of(&self.base.shards()[..shards]).collect();
-        let only_dead_there = related.into_iter().flat_map(|other| other.base_rows_died_since(&self.slots));
+        let parts: Vec<_> = self.parts_of(&self.base.shards()[..shards], related).collect();
+        let only_dead_there = related.into_iter().flat_map(|other| {
+            other.base_rows_died_since(&self.slots).chain(self.overlay.rows_dead_in(&other.overlay))
+        });
         let only_dead_there: Vec<Row<'_>> = only_dead_there.collect();
         parts.into_par_iter().flatten_iter().chain(only_dead_there)
     }
@@ -328,16 +331,17 @@ impl Table {
     /// Splits the records into parts, for a scan that threads share or that is continued later. A table returns the same parts each time.
     pub fn parts(&self) -> impl Iterator<Item = impl Iterator<Item = Row<'_>> + Send> {
         self.note_scan();
-        self.parts_of(self.base.shards())
+        self.parts_of(self.base.shards(), None)
     }
 
-    /// Splits the live rows of some shards and of the overlay into parts.
+    /// Splits the live rows of some shards and of the overlay into parts, without the sections that `other` shares.
     fn parts_of<'t>(
         &'t self,
         shards: &'t [Shard],
+        other: Option<&'t Self>,
     ) -> impl Iterator<Item = impl Iterator<Item = Row<'t>> + Send> {
         let base = shards.iter().flat_map(|shard| shard.parts(&self.slots)).map(Either::Left);
-        base.chain(self.overlay.parts().map(Either::Right))
+        base.chain(self.overlay.parts_unlike(other.map(|other| &other.overlay)).map(Either::Right))
     }
 
     /// Iterates over the live rows of one shard of the base.

@@ -56,7 +56,7 @@ impl Index {
                 .filter_map(|(_, row)| base.span.checked_row(&self.table, row))
         });
         self.check_rows(suspects)?;
-        let changes: Vec<_> = self.table.overlay.parts().collect();
+        let changes: Vec<_> = self.table.overlay.parts_unlike(None).collect();
         self.check_rows(changes.into_par_iter().flatten_iter())
     }
 
