@@ -359,6 +359,22 @@ fn only_a_reader_that_asks_for_a_part_gets_one() {
     }
 }
 
+#[test]
+fn a_table_has_the_same_fingerprint_exactly_if_it_has_the_same_records() {
+    let sandbox = Sandbox::new();
+    let fingerprints = [(1, "tea"), (2, "milk"), (3, "tea")].map(|(version, name)| {
+        sandbox
+            .publish("1.csv", &format!("id,name\n1,{name}\n"), &["--type", "Item", "--key", "id"])
+            .succeeds();
+        let view = Reader::of_child(&sandbox, &format!("pinned {version}")).shows(version);
+        let next = view.lines.iter().skip_while(|line| !line.starts_with("table Item ")).nth(1).unwrap();
+        next.strip_prefix("fingerprint ").unwrap().to_owned()
+    });
+    assert!(fingerprints.iter().all(|hash| hash.len() == 32 && u128::from_str_radix(hash, 16).is_ok()));
+    assert_eq!(fingerprints[0], fingerprints[2]);
+    assert_ne!(fingerprints[0], fingerprints[1]);
+}
+
 impl View {
     /// Returns the bytes from the place in word 1 of the first line with this verb to the end of its file.
     fn bytes_of(&self, verb: &str, sandbox: &Sandbox) -> Vec<u8> {

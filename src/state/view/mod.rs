@@ -51,6 +51,7 @@ impl State {
         let structure = &self.schema.structure(record_type.structure).name;
         let key = schema::key(&self.schema, record_type);
         let mut lines = format!("table {} {structure} {} {}{key}\n", table.name, table.count, table.seed.0);
+        lines += &format!("fingerprint {}\n", table.fingerprint);
         if let Some(part) = self.filter.part_of(table.name()) {
             lines += &format!("range {} {}\n", part.index(), part.count());
         }
