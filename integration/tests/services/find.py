@@ -138,7 +138,7 @@ class Question:
         query = {"q": " ".join(self.filters()), "sort": ",".join(self.sort), "select": ",".join(self.select), "limit": self.limit or 1000}
         page = json.load(urlopen(f"{url}/api/{self.dataset.name}/Record?{urlencode(query)}"))
         assert (page["matches"], page["records"]) == (len(self.rows), self.expected()), f"{query}: expected {len(self.rows)} matches, found {page}"
-        assert "index" not in page or page["searched"] <= max(1000, page["total"] / 16), f"{query}: {page}"
+        assert "index" not in page or page["searched"] <= max(1000, page["total"] / 2), f"{query}: {page}"
         return page.get("index")
 
 

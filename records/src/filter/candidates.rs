@@ -15,10 +15,13 @@ use super::comparison::{Comparison, Operand};
 use super::containing::Enclosure;
 use super::sort::Sort;
 
-/// An index is used if it leaves at most one of so many records. Each of its rows costs a cache miss, while a scan reads them in sequence.
-pub(super) const SELECTIVITY: usize = 16;
+/// An index is used if it leaves at most one of so many records. Each of its rows costs a cache miss, while a scan
+/// reads them in sequence.
+const SELECTIVITY: usize = 16;
 /// An index is also used if it leaves at most so many records.
 const FEW: usize = 1000;
+/// An index may leave up to so many records if a scan would be slow. This limits the memory for them.
+const MANY: usize = 1 << 18;
 
 type Rows<'s> = Box<dyn Iterator<Item = Row<'s>> + 's>;
 type KeyBound<'c> = Option<Bound<Vec<IndexValue<'c>>>>;
@@ -39,7 +42,7 @@ pub(super) struct Planner<'s, 'c> {
     pub(super) table: &'s Table,
     pub(super) comparisons: &'c [Comparison],
     /// An index that leaves more records than this is not used.
-    pub(super) most_candidates: usize,
+    pub(super) most: usize,
 }
 
 impl<'s, 'c> Planner<'s, 'c> {
@@ -60,7 +63,11 @@ impl<'s, 'c> Planner<'s, 'c> {
     /// Returns the first `limit` matches after a position and their ties, if all matches are one range of an index that
     /// has the order of `sort`. The others are counted without reading them.
     pub(super) fn in_order(&self, sort: &Sort, after: &[u8], limit: usize) -> Option<Candidates<'s>> {
-        let (field, is_descending) = sort.first().filter(|_| limit <= self.most())?;
+        if self.comparisons.iter().any(Comparison::is_plain_beginning) {
+            let ranges: Vec<_> = self.comparisons.iter().flat_map(Comparison::as_range).collect();
+            return Planner { comparisons: &ranges, ..*self }.in_order(sort, after, limit);
+        }
+        let (field, is_descending) = sort.first().filter(|_| limit <= self.most)?;
         self.indexes().find_map(|index| {
             let at = index.fields().iter().position(|known| known.name() == field)?;
             let equal = index.fields()[..at].iter().map(|field| self.value(index, field, Equal));
@@ -97,7 +104,7 @@ impl<'s, 'c> Planner<'s, 'c> {
                 if first.len() >= limit && first.last().is_none_or(|last| !sort.is_tie(*last, row)) {
                     break;
                 }
-                (read < self.most()).then_some(())?;
+                (read < self.most).then_some(())?;
                 // The position may come from a query with other conditions, and lie outside of the range.
                 let is_after = |record: StructReader<'_>| sort.is_after(self.table, row, record, after);
                 if after.is_empty() || holds(row) && row.with_record(is_after) {
@@ -119,7 +126,7 @@ impl<'s, 'c> Planner<'s, 'c> {
         let others = self
             .indexes()
             .filter_map(|index| Some((self.search(index)?, index.fields(), Some(index.definition()), None)));
-        let (mut best, mut most) = (None, self.most());
+        let (mut best, mut most) = (None, self.most);
         for (rows, fields, index, interval_index) in intervals.chain(others) {
             let rows: Vec<Row<'_>> = rows.take(most + 1).collect();
             if rows.len() <= most {
@@ -187,7 +194,7 @@ impl<'s, 'c> Planner<'s, 'c> {
             }
             _ => return None,
         };
-        let rows: Vec<Row<'s>> = index.find_for(&equal, point).ok()?.take(self.most() + 1).collect();
+        let rows: Vec<Row<'s>> = index.find_for(&equal, point).ok()?.take(self.most + 1).collect();
         Some(Box::new(rows.into_iter()))
     }
 
@@ -218,11 +225,20 @@ impl<'s, 'c> Planner<'s, 'c> {
     fn indexes(&self) -> impl Iterator<Item = &'s Index> {
         self.state.indexes().iter().filter(|index| index.definition().type_name == self.table.name())
     }
+}
 
-    /// Returns the largest number of candidates that is better than a scan.
-    fn most(&self) -> usize {
-        (self.table.len() as usize / SELECTIVITY).max(FEW).min(self.most_candidates)
-    }
+/// Returns the largest number of candidates that is better than a scan of `table`.
+///
+/// A scan is fastest if columns decide all `conditions` of the query, of which they can answer `by_columns`. If they
+/// answer none, it has to read each record, as it would read a candidate.
+pub(super) fn most_candidates(table: &Table, conditions: usize, by_columns: usize) -> usize {
+    let selectivity = match by_columns {
+        all if all == conditions => SELECTIVITY,
+        0 => 2,
+        _ => 4,
+    };
+    let records = table.len() as usize;
+    (records / selectivity).clamp(FEW, MANY).max(records / SELECTIVITY)
 }
 
 /// Returns the limits of the keys between two bounds, without nulls. Returns `None` without any bound.

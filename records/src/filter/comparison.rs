@@ -131,6 +131,23 @@ impl Comparison {
         Self { matches_null: true, ..self }
     }
 
+    /// Whether this asks for the beginning of texts that have the order of their letters.
+    pub(super) fn is_plain_beginning(&self) -> bool {
+        self.operator == Operator::BeginsWith && self.has_plain_texts
+    }
+
+    /// Returns the bounds of the texts with a [plain beginning](Self::is_plain_beginning), or else this comparison.
+    pub(super) fn as_range(&self) -> Vec<Self> {
+        let (Operand::Bytes(beginning), true) = (&self.operand, self.is_plain_beginning()) else {
+            return vec![self.clone()];
+        };
+        let bound =
+            |operator, text| Self { operator, operand: Operand::Bytes(text), by_value: None, ..self.clone() };
+        let end =
+            text_after(&String::from_utf8_lossy(beginning)).map(|end| bound(Operator::Less, end.into()));
+        [bound(Operator::AtLeast, beginning.clone())].into_iter().chain(end).collect()
+    }
+
     /// Whether both compare with the same value.
     pub(super) fn has_operand_of(&self, other: &Self) -> bool {
         match (&self.by_value, &other.by_value, &self.operand, &other.operand) {
@@ -224,6 +241,14 @@ impl Comparison {
 /// Whether a text is a year, a month or an hour, such as `2026-03`. No date or timestamp equals it.
 fn is_period(text: &str) -> bool {
     matches!(text.len(), 4 | 7 | 13) && has_form(text, &"0000-00-00T00"[..text.len()])
+}
+
+/// Returns the first text after all those with a `beginning`, if there is one.
+fn text_after(beginning: &str) -> Option<String> {
+    let mut text = beginning.trim_end_matches(char::MAX).to_owned();
+    let next = (text.pop()?..=char::MAX).nth(1)?;
+    text.push(next);
+    Some(text)
 }
 
 /// Whether folding a text gives `folded`.

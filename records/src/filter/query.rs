@@ -15,7 +15,7 @@ use hollowcast::state::{IndexDefinition, IntervalDefinition, Row, Table};
 use hollowcast::{Result, State};
 use rayon::prelude::*;
 
-use super::candidates::{Candidates, Planner};
+use super::candidates::{Candidates, Planner, most_candidates};
 use super::comparison::{Comparison, RowComparison};
 use super::containing::{Containing, Enclosure};
 use super::number::WordTest;
@@ -185,10 +185,16 @@ impl<'s> Query<'s> {
         Ok(Found { index, interval_index, matches: matches.unwrap_or(found.matches), ..found })
     }
 
-    fn candidates(&self, most_candidates: usize) -> Option<Candidates<'s>> {
+    /// Returns the largest number of candidates that is better than a scan.
+    fn most_candidates(&self) -> usize {
+        let by_columns = self.comparisons.iter().filter_map(Comparison::for_column).count();
+        most_candidates(self.table, self.comparisons.len() + self.tests.len(), by_columns)
+    }
+
+    fn candidates(&self, most: usize) -> Option<Candidates<'s>> {
+        let most = most.min(self.most_candidates());
         let key = self.state.schema().key_names(self.record_type);
-        let planner =
-            Planner { state: self.state, table: self.table, comparisons: &self.comparisons, most_candidates };
+        let planner = Planner { state: self.state, table: self.table, comparisons: &self.comparisons, most };
         let in_order =
             || self.tests.is_empty().then(|| planner.in_order(&self.sort, &self.after, self.limit))?;
         planner.by_key(&key).or_else(in_order).or_else(|| planner.by_index(self.enclosure.as_ref()))

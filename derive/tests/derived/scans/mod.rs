@@ -3,6 +3,7 @@
 mod columns;
 mod conditions;
 mod model;
+mod plans;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Packing};
 use hollowcast::internal::prelude::*;

@@ -7,7 +7,6 @@ use hollowcast::state::Row;
 
 use super::Query;
 use super::packed::MATCH_BYTES;
-use crate::filter::candidates::SELECTIVITY;
 
 /// What only the other crates of Hollowcast need.
 #[doc(hidden)]
@@ -49,7 +48,7 @@ impl<'s> Query<'s> {
         let indexes = self.state.indexes().iter().map(|index| index.definition().type_name.as_str());
         let intervals = self.state.interval_indexes().iter().map(|index| index.definition().type_name());
         match indexes.chain(intervals).any(|name| name == self.table.name()) {
-            true => self.table.len() as usize / SELECTIVITY * size_of::<Row<'_>>(),
+            true => self.most_candidates().min(self.table.len() as usize) * size_of::<Row<'_>>(),
             false => 0,
         }
     }
