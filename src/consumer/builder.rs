@@ -18,10 +18,10 @@ pub use settings::ConsumerSettings;
 
 #[cfg(doc)]
 use super::Consumer;
-use super::follower::{KnownKeys, Test};
+use super::follower::{Derivations, KnownKeys, Test};
 use super::kept::DEFAULT_KEPT;
 use super::listener::RefreshListener;
-use super::{CompactionThresholds, Remote};
+use super::{CompactionThresholds, Remote, StateChange};
 use crate::announce::{AnnouncementWatcher, Bus, PollOptions};
 use crate::cache::{Memory, StateDirectoryOptions};
 use crate::error::Result;
@@ -48,7 +48,8 @@ pub enum Wait {
     Never,
 }
 
-/// The reason why a test of [`ConsumerBuilder::accept`] refuses a version: any error, or a message with `.into()`.
+/// The reason why a function of [`ConsumerBuilder::accept`] or [`ConsumerBuilder::derive`] refuses a version: any
+/// error, or a message with `.into()`.
 pub type Objection = Box<dyn std::error::Error + Send + Sync>;
 
 /// The settings of a [`Consumer`]. All of them have defaults, and what is set here prevails over environment variables.
@@ -67,6 +68,7 @@ pub struct ConsumerBuilder {
     identity: Identity,
     report_interval: Duration,
     tests: Vec<Test>,
+    derivations: Derivations,
     tests_only_wait: bool,
     field_watch: Arc<FieldWatch>,
     keys: KnownKeys,
@@ -123,6 +125,7 @@ impl ConsumerBuilder {
             },
             report_interval: REPORT_INTERVAL,
             tests: Vec::new(),
+            derivations: Derivations::default(),
             tests_only_wait: false,
             field_watch: Arc::default(),
             keys: KnownKeys::default(),
@@ -284,6 +287,45 @@ impl ConsumerBuilder {
         test: impl Fn(Option<&State>, &State) -> Result<(), Objection> + Send + Sync + 'static,
     ) -> Self {
         self.tests.push(Arc::new(test));
+        self
+    }
+
+    /// Computes a value of the program's own, such as a cache, for each version before readers see it.
+    /// [`State::derived`] returns the value, so it always belongs to the records of that state.
+    ///
+    /// The function gets the previous value, which readers still use, and both states. There is no previous value at
+    /// the start, or if the files of the previous state are damaged. That state then has no records.
+    ///
+    /// The function runs after the tests of [`accept`](Self::accept), for every switch, also back to a version that
+    /// the consumer has served before. A compaction keeps the value. An error or a panic refuses the version, as in a
+    /// test. The value should not hold a state, which would keep old files mapped.
+    ///
+    /// A consumer has one function for each type `T`, so a later one replaces an earlier one. Functions for several
+    /// types run in the order of their declarations, and find the values of the earlier ones in the new state.
+    ///
+    /// ```
+    /// use std::collections::BTreeSet;
+    ///
+    /// struct Keys(BTreeSet<String>);
+    ///
+    /// # fn example(builder: hollowcast::consumer::ConsumerBuilder) {
+    /// let builder = builder.derive(|previous: Option<&Keys>, change| {
+    ///     let mut keys = previous.map(|keys| keys.0.clone()).unwrap_or_default();
+    ///     let changed = change.keys("Movie")?;
+    ///     keys.extend(changed.added.iter().map(ToString::to_string));
+    ///     for removed in &changed.removed {
+    ///         keys.remove(&removed.to_string());
+    ///     }
+    ///     Ok(Keys(keys))
+    /// });
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn derive<T: Send + Sync + 'static>(
+        mut self,
+        compute: impl Fn(Option<&T>, &StateChange) -> Result<T, Objection> + Send + Sync + 'static,
+    ) -> Self {
+        self.derivations.add(compute);
         self
     }
 
@@ -471,8 +513,8 @@ pub trait ConsumerBuilderInternals {
     #[must_use]
     fn unpacks_checked_lookups(self) -> Self;
 
-    /// Says that the tests only wait for another thread. They then run outside of the worker pool, where they would
-    /// hold up the searches of the program.
+    /// Says that the functions of `accept` and `derive` only wait for another thread. They then run outside of the
+    /// worker pool, where they would hold up the searches of the program.
     #[must_use]
     fn tests_only_wait(self) -> Self;
 

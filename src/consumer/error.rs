@@ -40,14 +40,15 @@ pub enum ConsumerError {
         /// The difference.
         reason: String,
     },
-    /// A version failed a test of [`ConsumerBuilder::accept`](super::ConsumerBuilder::accept).
+    /// A version failed a test of [`ConsumerBuilder::accept`](super::ConsumerBuilder::accept), or a function of
+    /// [`ConsumerBuilder::derive`](super::ConsumerBuilder::derive).
     #[error(
         "this program refuses version {version}: {reason}; publish a corrected version, or update the program"
     )]
     Refused {
         /// The version.
         version: Version,
-        /// The error or the panic of the test.
+        /// The error or the panic of the test or function.
         reason: String,
     },
     /// The process died twice while it loaded a version, or soon after it showed it.

@@ -1,6 +1,7 @@
 //! Moves a consumer to the versions that the log names.
 
 mod admission;
+mod derivation;
 mod history;
 mod keys;
 mod mirror;
@@ -39,6 +40,7 @@ use crate::store::dataset::DatasetInternals;
 use crate::store::web::WebDataset;
 use crate::unfilled::FieldWatch;
 pub(super) use admission::Test;
+pub(super) use derivation::Derivations;
 use history::History;
 pub(super) use keys::KnownKeys;
 use mirror::Mirror;
@@ -79,6 +81,7 @@ pub(super) struct Follower {
     field_watch: Arc<FieldWatch>,
     keys: KnownKeys,
     tests: Vec<Test>,
+    derivations: Derivations,
     tests_only_wait: bool,
     remote: Option<Arc<dyn Remote>>,
     /// The versions that this program cannot use, the latest first.
@@ -91,6 +94,7 @@ pub(super) struct FollowerOptions {
     pub(super) identity: Identity,
     pub(super) membership: Option<Arc<Membership>>,
     pub(super) tests: Vec<Test>,
+    pub(super) derivations: Derivations,
     pub(super) tests_only_wait: bool,
     pub(super) remote: Option<Arc<dyn Remote>>,
     pub(super) indexer: Indexer,
@@ -136,6 +140,7 @@ impl Follower {
             field_watch: options.field_watch,
             keys: options.keys,
             tests: options.tests,
+            derivations: options.derivations,
             tests_only_wait: options.tests_only_wait,
             remote: options.remote,
             refusals: Vec::new(),
@@ -253,6 +258,7 @@ impl Follower {
     pub(super) fn replace_compacted(&mut self, state: Arc<State>) {
         if let Some(loaded) = &mut self.loaded {
             assert_eq!(state.version(), loaded.state.version(), "a compaction keeps the version");
+            let state = state.with_derived_values(loaded.state.derived_values());
             self.reaper.retire(std::mem::replace(&mut loaded.state, state));
             // The manifest may have been found during the compaction.
             *loaded = loaded.clone().with_unfilled_list();

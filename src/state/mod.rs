@@ -20,6 +20,7 @@ mod derived;
 mod derived_keys;
 #[cfg(feature = "derive")]
 mod derived_scans;
+mod derived_values;
 pub(crate) mod dynamic;
 mod encode;
 mod expansion;
@@ -71,6 +72,7 @@ pub(crate) use compaction::CompactionError;
 pub use compaction::CompactionThresholds;
 #[cfg(feature = "derive")]
 pub use derived::FromRow;
+pub(crate) use derived_values::DerivedValue;
 pub use dynamic::DynamicTable;
 pub(crate) use encode::EncodeError;
 pub(crate) use encode::{AddedRecords, BaseEncoder, TableEncoder, put_row, write_bases};
@@ -153,6 +155,8 @@ pub struct State {
     interval_indexes: Arc<[IntervalIndex]>,
     kept_bytes: packed::KeptBytes,
     snapshot: packed::SnapshotFacts,
+    /// Set by a consumer just before readers see the state.
+    derived_values: Vec<DerivedValue>,
     /// Shared by the states with the same schema and types.
     #[cfg(feature = "derive")]
     bindings: Arc<derived::Bindings>,
@@ -185,6 +189,7 @@ impl State {
             interval_indexes: Arc::default(),
             kept_bytes: packed::KeptBytes::default(),
             snapshot: packed::SnapshotFacts::default(),
+            derived_values: Vec::new(),
             #[cfg(feature = "derive")]
             bindings: Arc::default(),
         }

@@ -86,6 +86,7 @@ impl State {
             interval_indexes: Arc::default(),
             kept_bytes: KeptBytes::default(),
             snapshot: SnapshotFacts::default(),
+            derived_values: Vec::new(),
             #[cfg(feature = "derive")]
             bindings: Arc::default(),
         })

@@ -139,6 +139,7 @@ impl ConsumerBuilder {
             identity: self.identity,
             membership,
             tests: self.tests,
+            derivations: self.derivations,
             tests_only_wait: self.tests_only_wait,
             remote: self.remote,
             indexer,

@@ -143,18 +143,28 @@ impl Follower {
         if self.tests.is_empty() {
             return self.offer(new, false).await;
         }
-        let (tests, state, version) = (self.tests.clone(), Arc::clone(&new.state), new.state.version());
-        let old = self.older_than(state.dataset(), version).map(|old| Arc::clone(&old.state));
+        let (tests, state) = (self.tests.clone(), Arc::clone(&new.state));
+        let old = self.older_than(state.dataset(), state.version()).map(|old| Arc::clone(&old.state));
         let run = move || tests.iter().try_for_each(|test| test(old.as_deref(), &state));
+        self.ask_program(new, "the test", run).await
+    }
+
+    /// Runs code of the program, and refuses `new` if that fails. The report of a panic calls the code by its `name`.
+    pub(super) async fn ask_program<T: Send + 'static>(
+        &mut self,
+        new: &Loaded,
+        name: &str,
+        run: impl FnOnce() -> Result<T, Objection> + Send + 'static,
+    ) -> Result<T> {
         let run = || catch_unwind(AssertUnwindSafe(run));
         let verdict =
             if self.tests_only_wait { workers::run_blocking(run).await } else { workers::run(run).await };
         let reason = match verdict {
-            Ok(Ok(())) => return Ok(()),
+            Ok(Ok(answer)) => return Ok(answer),
             Ok(Err(objection)) => objection.to_string(),
-            Err(panic) => format!("the test panicked: {}", panic_text(&*panic)),
+            Err(panic) => format!("{name} panicked: {}", panic_text(&*panic)),
         };
-        Err(self.refuse(new, reason.clone(), ConsumerError::Refused { version, reason }))
+        Err(self.refuse(new, reason.clone(), ConsumerError::Refused { version: new.state.version(), reason }))
     }
 
     /// Lets a program in another process show a version, or refuse it.

@@ -76,6 +76,7 @@ impl Follower {
             self.pack(&kept).await;
             self.expose(&kept).await;
             self.offer(&kept, true).await?;
+            let kept = self.derive(kept).await?;
             self.replace(kept);
             return Ok(Transfer::kept());
         }
@@ -112,6 +113,7 @@ impl Follower {
         self.check_handles(&new)?;
         self.pack(&new).await;
         self.test(&new).await?;
+        let new = self.derive(new).await?;
         self.replace(new);
         Ok(transfer)
     }
@@ -138,7 +140,8 @@ impl Follower {
         }
         let moved = self.loader.move_to(self.own().filter(|_| is_intact), entry, target).await?;
         let transfer = Transfer::of(&moved);
-        Ok((moved.loaded.for_reading(), transfer))
+        let loaded = Loaded { state: moved.loaded.state.with_derived_values(&[]), ..moved.loaded };
+        Ok((loaded.for_reading(), transfer))
     }
 
     /// Adds the indexes to a state that follows the current one, whose runs are used if it `is_intact`.
@@ -199,6 +202,7 @@ impl Follower {
         let was_own = self.own().is_some();
         let Some(left) = self.loaded.replace(loaded) else { return };
         let gone = if was_own {
+            let left = self.retire_derived_values(left);
             self.kept.keep(left)
         } else {
             self.join_history();

@@ -76,6 +76,7 @@ impl Follower {
         if self.test(&loaded).await.is_err() {
             return Ok(false);
         }
+        let Ok(loaded) = self.derive(loaded).await else { return Ok(false) };
         if loaded.has_packed_snapshots() && self.packs(&loaded) {
             self.packer.warn_if_recorded_plain(&loaded.state);
         }

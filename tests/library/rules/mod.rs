@@ -7,6 +7,7 @@ mod compaction;
 mod consumer;
 mod copies;
 mod damage;
+mod derived_values;
 mod downloads;
 mod erasure;
 mod filter;
