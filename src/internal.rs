@@ -64,6 +64,7 @@ pub mod prelude {
     pub use crate::store::objects::DatasetObjects;
     pub use crate::store::trust::DatasetTrust;
     pub use crate::store::web::{WebDataset, WebStore};
+    pub use crate::tools::deep::IndirectChanges;
     pub use crate::tools::history::OpenHistoryBeside;
 }
 

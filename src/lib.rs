@@ -156,6 +156,7 @@
 //! | build a version on many machines | [`producer::distributed`] |
 //! | follow and read | [`consumer`], [`state::TypedTable`] |
 //! | find records by other fields than their key | [`state::IndexDefinition`], [`state::TypedIndex`], [`state::SortedIndex`], [`state::Index`] |
+//! | combine indexes, count matches, and page through them | [`state::Search`] |
 //! | use references, lists, sets and maps of a record | [`Consumer::reference`], [`collections`] |
 //! | pin consumers to a version, delete old versions | [`Operator`], [`Retention`] |
 //! | release a version ring by ring | [`rollout`] |

@@ -9,12 +9,12 @@ use crate::consumer::builder::settings::ApplySettings;
 use crate::consumer::{ConsumerBuilder, ConsumerSettings, Meter};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
-use crate::state::{DeclaredIndex, PACKED_ROWS, PARTIAL_TYPES};
+use crate::state::{DeclaredIndex, PACKED_ROWS, PARTIAL_TYPES, REFERENCES};
 
 /// The format of views and conversation.
 const FORMAT: &str = "1";
 /// What a reader may need.
-const FEATURES: [&str; 4] = [PARTIAL_TYPES, PACKED_ROWS, "intervals", "ignore-case"];
+const FEATURES: [&str; 5] = [PARTIAL_TYPES, PACKED_ROWS, REFERENCES, "intervals", "ignore-case"];
 /// The most lines before `start`.
 const MOST_LINES: usize = 10_000;
 
@@ -75,6 +75,12 @@ impl Hello {
                 ("host", [host, ..]) => settings.host = Some(host.clone()),
                 ("type", [name, ..]) => settings.types.get_or_insert_default().push(name.clone()),
                 ("index", rest) => settings.indexes.push(self.index(rest)?),
+                ("track", [name, excluded @ ..]) => settings.tracked.push((name.clone(), excluded.to_vec())),
+                ("track", []) => {
+                    return Err(invalid(
+                        "expected `track TYPE EXCLUDED…`, but the reader named no type".to_owned(),
+                    ));
+                }
                 ("range", rest) if self.says("needs", PARTIAL_TYPES) => settings.part = Some(part(rest)?),
                 ("range", _) => {
                     return Err(invalid(format!(

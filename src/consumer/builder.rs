@@ -425,6 +425,31 @@ impl ConsumerBuilder {
         self
     }
 
+    /// Follows the references of a type, and those of the types that it leads to, for
+    /// [`StateChange::deep_keys`](super::StateChange::deep_keys).
+    ///
+    /// Each state then has an index for each pair of referring and referenced type. Types that are not loaded are
+    /// skipped. The start fails if the type itself is not loaded, or if a reference leads into a
+    /// [partial](ConsumerBuilder::part) type.
+    #[must_use]
+    pub fn track_references(self, type_name: &str) -> Self {
+        self.track_references_except(type_name, [""; 0])
+    }
+
+    /// As [`ConsumerBuilder::track_references`], but does not follow the `excluded` references, such as
+    /// `"Package.depends"`.
+    ///
+    /// The start fails if one of them is no reference. Later versions may lack them. Calls for the same type add up.
+    #[must_use]
+    pub fn track_references_except(
+        mut self,
+        type_name: &str,
+        excluded: impl IntoIterator<Item: AsRef<str>>,
+    ) -> Self {
+        self.indexes.track(type_name, excluded.into_iter().map(|name| name.as_ref().to_owned()).collect());
+        self
+    }
+
     /// Sets how many old states are kept for a quick way back (keeps semantics 21). Default: 3.
     ///
     /// States usually share all unchanged data. After a refresh by snapshot they do not: with [`Memory::Heap`], an old state then takes as much memory as the

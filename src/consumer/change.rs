@@ -6,6 +6,7 @@ use crate::error::Result;
 use crate::identifiers::Version;
 use crate::state::packed::PackedRow;
 use crate::state::{KeyValues, State, Table};
+use crate::tools::deep::DeepChanges;
 use crate::tools::{Comparison, RecordPair};
 use crate::workers;
 
@@ -52,37 +53,75 @@ impl StateChange {
     pub fn keys(&self, type_name: &str) -> Result<ChangedKeys<'_>> {
         let (previous, state) = (&*self.previous, &*self.state);
         previous.held_records(type_name).or_else(|_| state.held_records(type_name))?;
-        // Packed rows cannot lend their keys, so the bytes of these are collected.
-        let (mut keys, [added, removed, changed]) = workers::work(|| {
-            Comparison::new(previous, state).fold(
-                type_name,
-                <(ChangedKeys<'_>, [Vec<u8>; 3])>::default,
-                |(keys, [added, removed, changed]), pair| {
-                    let (keys, bytes, holder, row) = match pair {
-                        RecordPair::Added(row) => (&mut keys.added, added, state, row),
-                        RecordPair::Removed(row) => (&mut keys.removed, removed, previous, row),
-                        RecordPair::Changed(_, row) => (&mut keys.changed, changed, state, row),
-                    };
-                    match row.is_packed().then(|| holder.held(type_name)).flatten().map(Table::keys) {
-                        Some(plan) if !plan.is_keyless() => {
-                            row.with_key(|key| plan.write_bytes(key, bytes))?;
-                        }
-                        _ => keys.push(holder.held_records(type_name)?.key(row)?),
-                    }
-                    Ok(())
-                },
-                |(keys, bytes), (other_keys, other_bytes)| {
-                    keys.append(other_keys);
-                    bytes.iter_mut().zip(other_bytes).for_each(|(bytes, other)| bytes.extend(other));
-                },
-            )
+        let collected = workers::work(|| {
+            let add = |collected: &mut _, pair| self.collect(type_name, collected, pair);
+            Comparison::new(previous, state).fold(type_name, Collected::default, add, Collected::append)
         })?;
+        self.finish(type_name, collected)
+    }
+
+    /// As [`StateChange::keys`], but a record also counts as changed if references lead from it to a record that was
+    /// added, removed or changed, over any number of steps.
+    ///
+    /// This costs the changes of all types that the references reach, and a lookup for each record on the way back. If
+    /// the states have different references, for example after a new one was added to the schema, all records count as
+    /// changed.
+    ///
+    /// # Errors
+    /// As [`StateChange::keys`], and `Invalid` unless the consumer of `state`
+    /// [tracks the references](super::ConsumerBuilder::track_references) of the type.
+    pub fn deep_keys(&self, type_name: &str) -> Result<ChangedKeys<'_>> {
+        self.previous.held_records(type_name).or_else(|_| self.state.held_records(type_name))?;
+        let DeepChanges { own, indirect } = DeepChanges::between(&self.previous, &self.state, type_name)?;
+        let mut collected = Collected::default();
+        for pair in own.into_iter().chain(indirect.into_iter().map(|row| RecordPair::Changed(row, row))) {
+            self.collect(type_name, &mut collected, pair)?;
+        }
+        self.finish(type_name, collected)
+    }
+
+    fn collect<'s>(
+        &'s self,
+        type_name: &str,
+        collected: &mut Collected<'s>,
+        pair: RecordPair<'s>,
+    ) -> Result<()> {
+        let Collected { keys, bytes: [added, removed, changed] } = collected;
+        let (keys, bytes, holder, row) = match pair {
+            RecordPair::Added(row) => (&mut keys.added, added, &*self.state, row),
+            RecordPair::Removed(row) => (&mut keys.removed, removed, &*self.previous, row),
+            RecordPair::Changed(_, row) => (&mut keys.changed, changed, &*self.state, row),
+        };
+        match row.is_packed().then(|| holder.held(type_name)).flatten().map(Table::keys) {
+            Some(plan) if !plan.is_keyless() => row.with_key(|key| plan.write_bytes(key, bytes))?,
+            _ => keys.push(holder.held_records(type_name)?.key(row)?),
+        }
+        Ok(())
+    }
+
+    fn finish<'s>(&'s self, type_name: &str, collected: Collected<'s>) -> Result<ChangedKeys<'s>> {
+        let Collected { mut keys, bytes: [added, removed, changed] } = collected;
         keys.append(ChangedKeys {
-            added: state.keys_of(type_name, added)?,
-            removed: previous.keys_of(type_name, removed)?,
-            changed: state.keys_of(type_name, changed)?,
+            added: self.state.keys_of(type_name, added)?,
+            removed: self.previous.keys_of(type_name, removed)?,
+            changed: self.state.keys_of(type_name, changed)?,
         });
         Ok(keys)
+    }
+}
+
+/// The keys that were found so far. Packed rows cannot lend theirs, so the bytes of these are collected.
+#[derive(Default)]
+struct Collected<'s> {
+    keys: ChangedKeys<'s>,
+    /// Those of the added, the removed and the changed records.
+    bytes: [Vec<u8>; 3],
+}
+
+impl Collected<'_> {
+    fn append(&mut self, other: Self) {
+        self.keys.append(other.keys);
+        self.bytes.iter_mut().zip(other.bytes).for_each(|(bytes, other)| bytes.extend(other));
     }
 }
 

@@ -30,6 +30,7 @@ mod introspect;
 mod key;
 mod labels;
 mod layout;
+pub(crate) mod legs;
 pub mod limits;
 mod literal;
 pub(crate) mod logical;

@@ -112,6 +112,14 @@ impl Field {
             FieldKind::Slot { .. } => None,
         }
     }
+
+    /// As [`Field::inner_struct`], but also returns the struct of a list's elements.
+    pub(crate) fn innermost_struct(&self) -> Option<StructIndex> {
+        match self.value_type().map(Type::innermost) {
+            Some(Type::Struct(inner)) => Some(*inner),
+            _ => self.inner_struct(),
+        }
+    }
 }
 
 /// A list whose elements the writer sorts, so that readers find one by binary search.

@@ -8,7 +8,7 @@ use smallvec::SmallVec;
 
 use super::plain_reads::PlainRead;
 use super::typed::table_index;
-use super::{Index, IndexValue, Row, State};
+use super::{Index, IndexValue, Row, Search, State};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::sections::packed::Wanted;
 use crate::record::private::{Description, FromWords, IndexDescription, Mapped, Plan, Scalar, Scalars};
@@ -101,6 +101,16 @@ impl State {
         let binding = self.binding::<T>()?;
         self.report_if_borrowing::<T>();
         Ok(self.derived_index(&T::DESCRIPTION.indexes[index.0])?.rows()?.map(move |row| read(binding, row)))
+    }
+
+    /// Begins a [`Search`] that returns `T`. Its terms name the indexes that the consumer has declared.
+    ///
+    /// # Errors
+    /// `Invalid` if the version has no type that `T` can read.
+    pub fn search_for<'s, T: FromRow<'s>>(&'s self) -> Result<Search<'s, Result<T>>> {
+        let table = &self.tables[self.binding::<T>()?.table];
+        self.report_if_borrowing::<T>();
+        Ok(Search::new(self, table, |state, row| read(state.binding::<T>()?, row)))
     }
 
     /// Notes a read of plain rows if `T` borrows from them.

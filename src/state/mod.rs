@@ -4,7 +4,8 @@
 //! old one. Lookups take no lock, do not allocate, and borrow their records from the state.
 //!
 //! Records are read through generated code with a [`TypedTable`], or through the schema at run time with a [`DynamicTable`]. References between records are
-//! followed with a [`TypedReference`] or a [`Reference`]. A [`TypedIndex`], a [`SortedIndex`] or an [`Index`] finds records by other fields than their key.
+//! followed with a [`TypedReference`] or a [`Reference`]. A [`TypedIndex`], a [`SortedIndex`] or an [`Index`] finds
+//! records by other fields than their key, and a [`Search`] combines several indexes.
 //! A type that is held only in part is read with a [`TypedPart`] or a [`PartTable`], and packed rows with a [`TableReader`] or a [`RowBuffer`].
 
 // A table is a base (the shards of a snapshot) under an overlay (the changes since then). `State::open` loads a snapshot,
@@ -78,10 +79,10 @@ pub(crate) use encode::EncodeError;
 pub(crate) use encode::{AddedRecords, BaseEncoder, TableEncoder, put_row, write_bases};
 pub(crate) use expansion::{ExpandError, Expansion};
 pub(crate) use index::DeclaredIndex;
-pub(crate) use index::{Declarations, Indexer};
+pub(crate) use index::{Declarations, Indexer, REFERENCES};
 pub use index::{
     Index, IndexDefinition, IndexError, IndexField, IndexKey, IndexKind, IndexValue, IntervalDefinition,
-    IntervalIndex, Point, SortedIndex, TypedIndex, TypedIntervalIndex,
+    IntervalIndex, Point, Search, SearchKey, SortedIndex, TypedIndex, TypedIntervalIndex,
 };
 pub use key::Key;
 pub(crate) use key::check_key;
@@ -153,6 +154,8 @@ pub struct State {
     indexes: Arc<[Index]>,
     /// As `indexes`.
     interval_indexes: Arc<[IntervalIndex]>,
+    /// As `indexes`.
+    references: index::References,
     kept_bytes: packed::KeptBytes,
     snapshot: packed::SnapshotFacts,
     /// Set by a consumer just before readers see the state.
@@ -187,6 +190,7 @@ impl State {
             tables,
             indexes: Arc::default(),
             interval_indexes: Arc::default(),
+            references: index::References::default(),
             kept_bytes: packed::KeptBytes::default(),
             snapshot: packed::SnapshotFacts::default(),
             derived_values: Vec::new(),
@@ -229,6 +233,11 @@ impl State {
         #[cfg(feature = "derive")]
         std::mem::take(&mut self.bindings);
         self
+    }
+
+    /// Drops all indexes, which a change of the tables outdates.
+    fn drop_indexes(&mut self) {
+        (self.indexes, self.interval_indexes, self.references) = Default::default();
     }
 
     /// Returns the identity of the dataset.
@@ -340,7 +349,7 @@ impl State {
     pub fn memory_bytes(&self) -> u64 {
         let tables = self.tables.iter().map(|table| table.memory_bytes());
         let intervals = self.interval_indexes.iter().map(IntervalIndex::memory_bytes);
-        tables.chain(self.indexes.iter().map(Index::memory_bytes)).chain(intervals).sum()
+        tables.chain(self.indexes_with_references().map(Index::run_bytes)).chain(intervals).sum()
     }
 
     /// Iterates over the segments of the tables and indexes. Some that are on the heap are left out.
@@ -348,7 +357,7 @@ impl State {
         let sections = self.tables.iter().flat_map(|table| table.mapped_sections());
         sections
             .map(|section| &**section.segment())
-            .chain(self.indexes.iter().flat_map(Index::segments))
+            .chain(self.indexes_with_references().flat_map(Index::segments))
             .chain(self.interval_indexes.iter().flat_map(IntervalIndex::segments))
     }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::base::{Base, BaseError, Shard};
+use super::index::References;
 use super::packed::{KeptBytes, SnapshotFacts};
 use super::rows_fingerprint::{PackedSum, ROWS_AHEAD};
 use super::{ContentError, Section, State, Table};
@@ -84,6 +85,7 @@ impl State {
             tables,
             indexes: Arc::default(),
             interval_indexes: Arc::default(),
+            references: References::default(),
             kept_bytes: KeptBytes::default(),
             snapshot: SnapshotFacts::default(),
             derived_values: Vec::new(),

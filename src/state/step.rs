@@ -63,7 +63,7 @@ impl State {
                 self.apply_to_type(step.to, changes, unread)?;
             }
         }
-        (self.indexes, self.interval_indexes) = Default::default();
+        self.drop_indexes();
         self.version = step.to;
         self.tags = Arc::new(step.tags);
         self.unfilled = None;

@@ -11,7 +11,7 @@ use rayon::prelude::*;
 use super::key::{Key, check_key};
 use super::per_schema::PerSchema;
 use super::row::batches;
-use super::{State, Table};
+use super::{Search, State, Table};
 use crate::error::{Classify, ErrorKind};
 use crate::part::Part;
 use crate::schema::{Compatibility, Schema, SchemaBuilder, SchemaError, TypeFilter};
@@ -125,6 +125,15 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
     /// Panics if `size` is 0.
     pub fn batches<'s>(&self, state: &'s State, size: usize) -> impl Iterator<Item = Vec<T::Reader<'s>>> {
         batches(self.iter(state), size)
+    }
+
+    /// Begins a [`Search`], which combines indexes. It fails if [`TypedTable::check`] does.
+    pub fn search<'s>(&self, state: &'s State) -> crate::Result<Search<'s, T::Reader<'s>>> {
+        let table = match self.plain_table(state) {
+            Some(table) => table,
+            None => &*state.tables()[find::<K>(&self.own, state, self.reads_part)?],
+        };
+        Ok(Search::new(state, table, |_, row| row.typed::<T>()))
     }
 
     /// Returns the number of records.

@@ -3,7 +3,7 @@
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
 
-use super::{ForeignKey, Key, State, TableMismatch, TypedTable};
+use super::{ForeignKey, Key, Search, State, TableMismatch, TypedTable};
 
 /// Reads the records of the generated type `T` in a consumer that may hold only [one part](crate::consumer::ConsumerBuilder::part) of them.
 ///
@@ -29,6 +29,11 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedPart<T, K> {
     /// Iterates over the records of the part, in no particular order.
     pub fn iter_held<'s>(&self, state: &'s State) -> impl Iterator<Item = T::Reader<'s>> {
         self.0.iter(state)
+    }
+
+    /// Begins a search among the records of the part; see [`TypedTable::search`].
+    pub fn search_held<'s>(&self, state: &'s State) -> crate::Result<Search<'s, T::Reader<'s>>> {
+        self.0.search(state)
     }
 
     /// Returns the number of records in the part.

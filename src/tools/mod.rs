@@ -50,6 +50,7 @@
 //! ```
 
 pub(crate) mod conversion;
+pub(crate) mod deep;
 mod diff;
 pub(crate) mod history;
 pub mod json;

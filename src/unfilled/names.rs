@@ -54,6 +54,7 @@ impl Names {
     pub(super) fn resolve(&self, schema: &Arc<Schema>, types: &[String]) -> NamedFields {
         let mut named =
             NamedFields { fields: self.resolve_by_struct(schema, types), ..NamedFields::default() };
+        let indexed = self.indexed_by_type(schema);
         for type_name in types {
             let Some(index) = schema.find_type(type_name) else { continue };
             let root = schema.record_type(index).structure;
@@ -78,12 +79,25 @@ impl Names {
                 }
             }
             named.is_partial |= found.names.is_empty();
-            for path in self.indexed.get(type_name).into_iter().flatten() {
+            for path in indexed.get(type_name).into_iter().flatten() {
                 found.add_path(root, path, step_in_index, false);
             }
             named.fields.0.insert(type_name.clone(), found.names);
         }
         named
+    }
+
+    /// Divides the indexed paths at their references, and gives each part to its type.
+    fn indexed_by_type(&self, schema: &Schema) -> FieldsByType {
+        let mut parts = FieldsByType::default();
+        for (type_name, path) in self.indexed.iter() {
+            let legs = schema.legs(type_name, path);
+            for (index, leg) in &legs.crossed {
+                parts.insert(&schema.record_type(*index).name, &leg.name);
+            }
+            parts.insert(&legs.type_name, legs.field);
+        }
+        parts
     }
 
     /// Gives the fields of each struct to the types that the program may reach it from.

@@ -4,7 +4,7 @@
 const INLINE_BYTES: usize = 256;
 
 /// The bytes of a key, on the stack unless the key is long.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct KeyBytes {
     inline: arrayvec::ArrayVec<u8, INLINE_BYTES>,
     heap: Vec<u8>,

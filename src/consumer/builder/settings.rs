@@ -41,6 +41,8 @@ pub struct ConsumerSettings {
     pub part: Option<(u32, u32, Vec<String>)>,
     /// Further indexes.
     pub indexes: Vec<DeclaredIndex>,
+    /// Further types whose references are tracked, each with the excluded ones.
+    pub tracked: Vec<(String, Vec<String>)>,
     /// The version to stay at.
     pub pinned: Option<Version>,
     /// The longest wait for a first version.
@@ -143,6 +145,9 @@ impl ApplySettings for ConsumerBuilder {
         self.pace = given.pace.unwrap_or(self.pace);
         self.report_interval = given.report_interval.unwrap_or(self.report_interval);
         self.variables.extend(given.variables);
+        for (type_name, excluded) in given.tracked {
+            self.indexes.track(&type_name, excluded);
+        }
         given.indexes.into_iter().fold(self, |builder, index| match index {
             DeclaredIndex::Ordinary(index) => builder.index(index),
             DeclaredIndex::IgnoringCase(index) => builder.index_ignoring_case(index),

@@ -157,7 +157,7 @@ impl Follower {
         workers::run(move || {
             let state = indexer.index(&state, current.as_slice())?;
             if is_start {
-                state.check_interval_ends()?;
+                indexer.check_start(&state)?;
             }
             Ok(state)
         })

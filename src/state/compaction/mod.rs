@@ -131,7 +131,8 @@ impl Compaction {
         if self.tables.is_empty() {
             return None;
         }
-        let mut state = State { indexes: Arc::default(), interval_indexes: Arc::default(), ..state.clone() };
+        let mut state = state.clone();
+        state.drop_indexes();
         for CompactedTable { original, compacted, .. } in &self.tables {
             let table = state.tables.iter_mut().find(|table| Arc::ptr_eq(table, original));
             *table.expect("the compaction has caught up with the state") = Arc::new(compacted.clone());

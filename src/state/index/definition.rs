@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::tracking::TrackedType;
 use crate::schema::FieldsByType;
 
 /// The most fields of an index. The values of a search stay on the stack.
@@ -10,6 +11,13 @@ pub(super) const MAX_FIELDS: usize = 8;
 /// Declares an index for [`ConsumerBuilder::index`](crate::consumer::ConsumerBuilder::index).
 ///
 /// A field is a dotted path through groups, structs and lists, such as `genres` or `cast.person`. The path of an optional group stands for its value.
+///
+/// In a hash or sorted index, a path may follow up to eight references, as in `source.maintainer.name`. All fields must
+/// then lie behind the same references, and a record is not found while one of them is null or dangles. A name is
+/// sought in the struct of a composite reference before its target.
+///
+/// `FIELD:words` as the only field gives a text a key for each of its words, for
+/// [`Search::words`](super::Search::words).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IndexDefinition {
     /// The name by which the program asks for the index.
@@ -169,9 +177,18 @@ pub(crate) struct Declarations {
     /// Each with whether it ignores letter case.
     pub(crate) indexes: Vec<(IndexDefinition, bool)>,
     pub(crate) intervals: Vec<IntervalDefinition>,
+    pub(super) tracked: Vec<TrackedType>,
 }
 
 impl Declarations {
+    /// Tracks the references of a type. The exclusions of several calls add up.
+    pub(crate) fn track(&mut self, type_name: &str, excluded: Vec<String>) {
+        match self.tracked.iter_mut().find(|tracked| tracked.type_name == type_name) {
+            Some(tracked) => tracked.excluded.extend(excluded),
+            None => self.tracked.push(TrackedType { type_name: type_name.to_owned(), excluded }),
+        }
+    }
+
     /// Returns the paths of all indexed fields.
     pub(crate) fn paths(&self) -> FieldsByType {
         let ordinary = self.indexes.iter().map(|(index, _)| index);

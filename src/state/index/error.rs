@@ -1,6 +1,7 @@
 //! Errors of indexes.
 
 use super::definition::MAX_FIELDS;
+use super::path::MAX_REFERENCES;
 use super::plan::MAX_RECORD_KEYS;
 use crate::cache::CacheError;
 use crate::error::{Classify, ErrorKind};
@@ -12,14 +13,15 @@ use crate::wire::WireError;
 
 /// The error for an index that cannot be built, or cannot answer a request.
 #[derive(Debug, thiserror::Error)]
-#[error("index {index}: {problem}")]
+#[error("{subject} {index}: {problem}")]
 pub struct IndexError {
+    subject: &'static str,
     index: String,
     problem: Box<Problem>,
 }
 
 impl IndexError {
-    /// Returns the name of the index.
+    /// Returns the name of the index, or that of the type whose references are tracked.
     #[must_use]
     pub fn index(&self) -> &str {
         &self.index
@@ -62,6 +64,52 @@ pub(super) enum Problem {
     Schema(#[from] SchemaError),
     #[error("`{path}` is no number, bool, enum, text or data; name a field that holds such values")]
     NoValue { path: String },
+    #[error(
+        "only a hash or sorted index can have `{path}`, which follows a reference or stands for words; \
+         declare one of these"
+    )]
+    OnlyHashOrSorted { path: String },
+    #[error(
+        "`{}` and `{}` do not lie behind the same references; declare an index for each, and combine them in a search",
+        paths[0], paths[1]
+    )]
+    OtherReferences { paths: [String; 2] },
+    #[error("`{path}` follows more than {MAX_REFERENCES} references; index a shorter path")]
+    TooManyReferences { path: String },
+    #[error(
+        "`{path}` must be the only field; declare another index for the others, and combine them in a search"
+    )]
+    WordsAndMore { path: String },
+    #[error("`{path}` is no plain text, so it has no words; leave out `:words`")]
+    WordsOfNoText { path: String },
+    #[error("it has no words; declare it on FIELD:words")]
+    NoWords,
+    #[error(
+        "a search of {type_name} needs a hash, unique or sorted index of that type; declare it as one{}",
+        or_use(known)
+    )]
+    NotSearchable { type_name: String, known: Vec<String> },
+    #[error("words give records no order; order by a sorted index on whole fields")]
+    OrderOfWords,
+    #[error(
+        "it lacks the records whose references are null or dangle, so it can only order a search that has a \
+         term on it; add a range on this index"
+    )]
+    OrderOfPath,
+    #[error(
+        "a cursor would skip records with equal keys; \
+         order by an index that includes the type's own primary key, in its exact letter case"
+    )]
+    CursorWithoutKey,
+    #[error(
+        "the consumer does not track them; track the references of this type when you start the consumer"
+    )]
+    NotTracked,
+    #[error(
+        "`{0}` is no reference, so it cannot be excluded; \
+         name a type and one of its references, as in `Package.depends`"
+    )]
+    NoExcludedReference(String),
     #[error("a record has more than {MAX_RECORD_KEYS} keys; index fewer lists together")]
     TooManyKeys,
     #[error("it has more than 4 GiB or 134 million keys; index fewer or shorter fields")]
@@ -102,8 +150,17 @@ pub(super) enum Problem {
 impl Problem {
     #[cold]
     pub(super) fn of(self, index: &str) -> IndexError {
-        IndexError { index: index.to_owned(), problem: Box::new(self) }
+        IndexError { subject: "index", index: index.to_owned(), problem: Box::new(self) }
     }
+
+    #[cold]
+    pub(super) fn of_tracked(self, type_name: &str) -> IndexError {
+        IndexError { subject: "references of", ..self.of(type_name) }
+    }
+}
+
+fn or_use(known: &[String]) -> String {
+    if known.is_empty() { String::new() } else { format!(", or use one of these: {}", known.join(", ")) }
 }
 
 impl Classify for IndexError {

@@ -6,6 +6,7 @@ use super::IndexValue;
 use super::error::Problem;
 use super::fold::{UNICODE_VERSION, fold};
 use super::key::encode;
+use crate::schema::legs::{Legs, WORDS};
 use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type, address};
 use crate::wire::KeyBytes;
@@ -21,6 +22,10 @@ pub struct IndexField {
     pub(super) label: Option<Logical>,
     /// Whether letter case is ignored. Such a field has no label.
     pub(super) is_folded: bool,
+    /// Whether each word of a text is a key. Such a field is folded.
+    pub(super) has_words: bool,
+    /// Whether one of the references that lead to the field's record is in a list.
+    is_behind_list: bool,
     pub(super) steps: Vec<Step>,
     /// The pointer of the record that the steps follow, if any.
     pub(super) pointer: Option<u32>,
@@ -47,6 +52,8 @@ impl IndexField {
             value_type: Type::Struct(structure),
             label: None,
             is_folded: false,
+            has_words: false,
+            is_behind_list: false,
             steps: Vec::new(),
             pointer: None,
             layout,
@@ -75,19 +82,32 @@ impl IndexField {
         Ok(Self { name: names.join("."), ..found })
     }
 
+    /// Completes a field that ends a path with what precedes and follows it there.
+    pub(super) fn at_end_of(mut self, legs: &Legs<'_>) -> Result<Self, Problem> {
+        for (_, leg) in legs.crossed.iter().rev() {
+            self.name = format!("{}.{}", leg.name, self.name);
+            self.is_behind_list |= leg.is_in_list;
+        }
+        if legs.has_words {
+            self.ignore_case();
+            if !self.is_folded {
+                return Err(Problem::WordsOfNoText { path: self.name });
+            }
+            self.has_words = true;
+            self.name += WORDS;
+            self.layout += " words";
+        }
+        Ok(self)
+    }
+
     /// Adds the steps into field `at` of `parent`, and into its elements.
     fn enter<'s>(&mut self, schema: &'s Schema, parent: StructIndex, at: usize) -> &'s Field {
-        let parent = schema.structure(parent);
-        let field = &parent.fields[at];
+        let field = &schema.structure(parent).fields[at];
         self.steps.push(Step::Field(at));
-        self.layout += &format!(" {:?}", field.discriminant.zip(parent.discriminant_offset));
-        if schema.default_is_null(parent, field) {
-            self.layout += " unfilled";
-        }
+        self.layout += &layout_of(schema, parent, field);
         self.value_type = match &field.kind {
             FieldKind::Group(group) => Type::Struct(*group),
-            FieldKind::Slot { offset, value_type, default } => {
-                self.layout += &format!(" {offset} {} {default:?}", schema.type_name(value_type));
+            FieldKind::Slot { offset, value_type, .. } => {
                 if matches!(value_type, Type::Text | Type::Data | Type::Struct(_) | Type::List(_)) {
                     self.pointer.get_or_insert(*offset);
                 }
@@ -98,12 +118,15 @@ impl IndexField {
             self.steps.push(Step::Elements);
             self.value_type = Type::clone(element);
         }
-        self.label = schema.logical(parent, field).filter(|_| self.value_type == Type::Text).cloned();
+        let label = schema.logical(schema.structure(parent), field);
+        self.label = label.filter(|_| self.value_type == Type::Text).cloned();
         self.layout.extend(self.label.iter().map(|label| format!(" {label}")));
         field
     }
 
     /// Returns the dotted name in files and output. The `value` of an optional group is left out.
+    ///
+    /// It is the whole path, with the references that it follows and a final `:words`.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
@@ -115,15 +138,23 @@ impl IndexField {
         &self.value_type
     }
 
-    /// Tells whether the path leads through a list, so that a record can have several values.
+    /// Tells whether the path leads through a list or to words, so that a record can have several values.
     #[must_use]
     pub fn is_in_list(&self) -> bool {
-        self.steps.contains(&Step::Elements)
+        self.is_repeated() || self.is_behind_list
+    }
+
+    /// Tells whether the record that has the field can have several values in it.
+    pub(super) fn is_repeated(&self) -> bool {
+        self.has_words || self.steps.contains(&Step::Elements)
     }
 
     /// Ignores letter case if the field holds plain texts.
     pub(super) fn ignore_case(&mut self) {
-        if self.value_type == Type::Text && matches!(self.label, None | Some(Logical::Utf8)) {
+        if self.value_type == Type::Text
+            && !self.is_folded
+            && matches!(self.label, None | Some(Logical::Utf8))
+        {
             (self.label, self.is_folded) = (None, true);
             self.layout += &format!(" folded {UNICODE_VERSION:?}");
         }
@@ -219,5 +250,18 @@ impl IndexField {
 
 /// Tells whether a field is a group, a struct or a list of structs.
 fn leads_to_fields(field: &Field) -> bool {
-    field.value_type().is_none_or(|value_type| matches!(value_type.innermost(), Type::Struct(_)))
+    field.innermost_struct().is_some()
+}
+
+/// Describes how a field is read from the words of its struct or group.
+pub(super) fn layout_of(schema: &Schema, parent: StructIndex, field: &Field) -> String {
+    let parent = schema.structure(parent);
+    let mut layout = format!(" {:?}", field.discriminant.zip(parent.discriminant_offset));
+    if schema.default_is_null(parent, field) {
+        layout += " unfilled";
+    }
+    if let FieldKind::Slot { offset, value_type, default } = &field.kind {
+        layout += &format!(" {offset} {} {default:?}", schema.type_name(value_type));
+    }
+    layout
 }

@@ -85,7 +85,7 @@ pub(super) fn verbatim<'a>(values: &[IndexValue<'a>]) -> Option<&'a [u8]> {
 }
 
 /// The keys that a lookup asks for: a single key, or all keys with a prefix.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Pattern {
     bytes: KeyBytes,
     is_prefix: bool,
@@ -109,6 +109,11 @@ impl Pattern {
             encode_beginning(*last, values.len() == fields, &mut |bytes| pattern.bytes.push(bytes));
         }
         pattern
+    }
+
+    /// Returns the only key that matches, unless this is a prefix.
+    pub(super) fn whole_key(&self) -> Option<&[u8]> {
+        (!self.is_prefix).then(|| self.as_ref())
     }
 
     /// Tells whether `key` lies before, among or after the matching keys.

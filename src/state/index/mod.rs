@@ -6,6 +6,7 @@
 mod axis;
 mod budget;
 mod cells;
+mod combined;
 pub(crate) mod count;
 mod counting;
 pub(crate) mod declared;
@@ -20,22 +21,29 @@ pub(crate) mod intervals;
 mod key;
 mod links;
 mod merge;
+mod numbers;
 mod order;
+mod ordering;
 mod output;
 mod overlaps;
+mod path;
 mod pieces;
 mod plan;
+mod references;
 mod run;
 mod scan;
 mod search;
+mod search_key;
 mod shelf;
 mod sort;
 mod source;
 mod span;
 mod span_keys;
+mod term;
 #[cfg(test)]
 mod tests;
 mod text_ends;
+mod tracking;
 mod typed;
 mod typed_intervals;
 mod typed_key;
@@ -44,11 +52,13 @@ mod value;
 mod view;
 #[cfg(feature = "derive")]
 mod wanted;
+mod words;
 
 use std::ops::Bound;
 use std::sync::Arc;
 
 pub use axis::Point;
+pub use combined::Search;
 pub use declared::{DeclaredIndex, EXCLUSIVE};
 pub(crate) use definition::Declarations;
 pub use definition::{IndexDefinition, IndexKind, IntervalDefinition};
@@ -59,11 +69,14 @@ pub use fold::fold_case;
 pub(crate) use indexer::Indexer;
 pub use intervals::IntervalIndex;
 pub use overlaps::Overlaps;
+pub(super) use references::References;
+pub use search_key::SearchKey;
 pub(super) use span::Span;
 pub use typed::{SortedIndex, TypedIndex};
 pub use typed_intervals::TypedIntervalIndex;
 pub use typed_key::IndexKey;
 pub use value::IndexValue;
+pub(crate) use view::REFERENCES;
 
 use super::{Row, State, Table};
 use crate::part::Part;
@@ -81,6 +94,9 @@ use value::Values;
 ///
 /// A record has a key for each element of an indexed list, and is returned once for each distinct key that matches. Texts with a
 /// [logical type](crate::schema::Logical) are found and ordered by value; a search for one of them may allocate.
+///
+/// An index along a [path](IndexDefinition) allocates, and returns each record once. A [`Search`] combines several
+/// indexes.
 ///
 /// ```no_run
 /// use hollowcast::state::IndexDefinition;
@@ -100,8 +116,11 @@ use value::Values;
 pub struct Index {
     definition: IndexDefinition,
     plan: Plan,
+    /// The table that the runs cover. That is where a path ends.
     table: Arc<Table>,
     runs: Vec<Run>,
+    /// The reference indexes that lead from `table` back to the declared type.
+    via: Vec<Arc<Index>>,
     counts: Counts,
 }
 
@@ -124,7 +143,7 @@ impl Index {
     /// Returns the part that this index covers, or `None` if its type is loaded whole.
     #[must_use]
     pub fn part(&self) -> Option<Part> {
-        self.table.part()
+        self.of_results().table.part()
     }
 
     /// Returns the declaration of this index.
@@ -139,6 +158,19 @@ impl Index {
         self.plan.ignores_case
     }
 
+    /// Tells whether the fields lie behind references, in records of another type or in other records.
+    #[inline]
+    #[must_use]
+    pub fn follows_references(&self) -> bool {
+        !self.via.is_empty()
+    }
+
+    /// Tells whether the index is on `FIELD:words`.
+    #[must_use]
+    pub fn has_words(&self) -> bool {
+        self.fields().iter().any(|field| field.has_words)
+    }
+
     /// Returns the fields that make up a key.
     #[inline]
     #[must_use]
@@ -146,10 +178,20 @@ impl Index {
         &self.plan.fields
     }
 
-    /// Returns the size of the index in bytes, mapped or on the heap.
+    /// Returns the size of the index in bytes, mapped or on the heap. Indexes along the same references share some of
+    /// them.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
+        self.run_bytes() + self.via.iter().map(|index| index.run_bytes()).sum::<u64>()
+    }
+
+    pub(in crate::state) fn run_bytes(&self) -> u64 {
         self.runs.iter().map(|run| run.buckets.bytes()).sum()
+    }
+
+    /// Returns the index whose table has the records that this one finds.
+    fn of_results(&self) -> &Self {
+        self.via.last().map_or(self, |index| &**index)
     }
 
     /// Returns the first record that [`Index::find`] would return.

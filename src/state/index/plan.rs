@@ -7,11 +7,14 @@ use super::definition::MAX_FIELDS;
 use super::direct::DirectField;
 use super::error::Problem;
 use super::field::Step;
+use super::path::IndexedPaths;
+use super::references::ReferenceKeys;
+use super::words::words;
 use super::{IndexDefinition, IndexField, IndexKind, IndexValue, IntervalDefinition};
 use crate::format::sections::index::KeyOrder;
 use crate::format::sections::packed::Wanted;
 use crate::identifiers::{ContentHash, KeySeed};
-use crate::schema::{Schema, StructIndex};
+use crate::schema::{Schema, StructIndex, TypeIndex};
 use crate::state::Row;
 use crate::state::packed::PackedRow;
 use crate::wire::{DynamicStruct, DynamicValue, StructReader, prefetch_value};
@@ -25,12 +28,20 @@ const FORMAT: u32 = 1;
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
     pub(super) schema: Arc<Schema>,
+    /// The type whose rows have the keys. That is where a path ends.
+    pub(super) record_type: TypeIndex,
     pub(super) structure: StructIndex,
     pub(super) fields: Vec<IndexField>,
     pub(super) order: KeyOrder,
     /// Whether a field has a label, or is folded.
     pub(super) has_labels: bool,
     pub(super) ignores_case: bool,
+    /// Whether a row can have several keys.
+    pub(super) is_repeated: bool,
+    /// The references that lead from the declared type to `record_type`.
+    pub(super) crossed: Vec<ReferenceKeys>,
+    /// Is present in a reference index, which has no `fields`.
+    pub(super) references: Option<Box<ReferenceKeys>>,
     /// Is present if the keys are intervals.
     pub(super) axis: Option<Axis>,
     /// Is present if the key is one field that can be read directly.
@@ -59,10 +70,10 @@ impl Plan {
             return Err(Problem::Fields(definition.fields.len()));
         }
         let schema = Arc::clone(schema);
-        let record_type = schema.find_type(&definition.type_name).expect("a table has a type");
+        let IndexedPaths { crossed, record_type, mut fields } =
+            IndexedPaths::new(&schema, definition, keys != Keys::Values)?;
         let structure = schema.record_type(record_type).structure;
-        let fields = definition.fields.iter().map(|path| IndexField::new(&schema, structure, path));
-        let mut fields = fields.collect::<Result<Vec<_>, _>>()?;
+        let ignores_case = ignores_case || fields[0].has_words;
         if ignores_case {
             fields.iter_mut().for_each(IndexField::ignore_case);
         }
@@ -80,7 +91,46 @@ impl Plan {
             _ => None,
         };
         let wanted = Wanted::only(Self::pointers(&fields));
-        Ok(Self { schema, structure, fields, order, has_labels, ignores_case, axis, direct, wanted })
+        let is_repeated = fields.iter().any(IndexField::is_repeated);
+        Ok(Self {
+            schema,
+            record_type,
+            structure,
+            fields,
+            order,
+            has_labels,
+            ignores_case,
+            is_repeated,
+            crossed,
+            references: None,
+            axis,
+            direct,
+            wanted,
+        })
+    }
+
+    /// Compiles the plan of a reference index.
+    pub(super) fn of_references(schema: &Arc<Schema>, seed: KeySeed, keys: &ReferenceKeys) -> Self {
+        Self {
+            schema: Arc::clone(schema),
+            record_type: keys.source,
+            structure: schema.record_type(keys.source).structure,
+            fields: Vec::new(),
+            order: KeyOrder::Hashed(seed),
+            has_labels: false,
+            ignores_case: false,
+            is_repeated: keys.is_repeated,
+            crossed: Vec::new(),
+            references: Some(Box::new(keys.clone())),
+            axis: None,
+            direct: None,
+            wanted: Wanted::only(keys.plan.pointers(schema)),
+        }
+    }
+
+    /// Returns the name of the type whose rows have the keys.
+    pub(super) fn type_name(&self) -> &str {
+        &self.schema.record_type(self.record_type).name
     }
 
     /// Iterates over the pointers of a record that lead to `fields`.
@@ -99,6 +149,7 @@ impl Plan {
     pub(super) fn recipe(&self, input: &str) -> ContentHash {
         let layouts: Vec<_> = self.fields.iter().map(|field| &field.layout).collect();
         let shape = self.axis.as_ref().map(|axis| format!("{:?} ", axis.shape)).unwrap_or_default();
+        let shape = self.references.as_ref().map_or(shape, |keys| keys.layout.clone());
         // The recipe says that a sorted run has a guide.
         let (order, guide) = (self.order, if self.order == KeyOrder::Sorted { "guided " } else { "" });
         ContentHash::of(format!("index {FORMAT} {guide}{shape}{order:?} {layouts:?} {input}").as_bytes())
@@ -164,6 +215,9 @@ impl KeyReader<'_> {
         if let Some(direct) = &plan.direct {
             return Ok(direct.visit(record, &mut self.key, each)?);
         }
+        if let Some(keys) = &plan.references {
+            return Ok(keys.visit(&plan.schema, record, |key| each(key, false))?);
+        }
         self.keys_left = MAX_RECORD_KEYS;
         let record = DynamicStruct::new(&plan.schema, plan.structure, record);
         self.follow(record, (0, 0), DynamicValue::Struct(record), &mut each)
@@ -193,6 +247,10 @@ impl KeyReader<'_> {
             }
             // An empty list has no interval, and not an open one.
             _ if self.plan.axis.is_some() && steps[step..].contains(&Step::Elements) => Ok(()),
+            (_, DynamicValue::Text(text)) if self.plan.fields[field].has_words => {
+                words(text).try_for_each(|word| self.append(record, field, word.into(), each))
+            }
+            _ if self.plan.fields[field].has_words => Ok(()),
             _ => self.append(record, field, IndexValue::of(value), each),
         }
     }

@@ -8,7 +8,7 @@ use super::key::Pattern;
 use super::span::Span;
 use crate::format::sections::cells::CellLayout;
 use crate::format::sections::guide::gallop;
-use crate::format::sections::index::{Buckets, Group, bucket_of};
+use crate::format::sections::index::{Buckets, Group, KeyOrder, bucket_of};
 use crate::identifiers::ContentHash;
 use crate::state::row::PrefetchRow;
 use crate::state::{Row, Table};
@@ -24,6 +24,8 @@ pub(super) struct Run {
     /// Is present if the buckets have cells, and no keys.
     pub(super) cells: Option<CellLayout>,
     pub(super) span: Span,
+    /// The number of rows in the earlier runs of its index. It turns the run's row numbers into those of the table.
+    pub(super) first_row: u32,
 }
 
 impl Run {
@@ -62,6 +64,11 @@ impl Run {
             return self.buckets.cells(bucket);
         }
         self.buckets.groups(bucket..bucket + 1).find(|group| group.key == key).unwrap_or_default().rows
+    }
+
+    /// As [`Run::candidates`], for a whole key in a run of any `order`.
+    pub(super) fn candidates_in(&self, order: KeyOrder, hash: u64, key: &[u8]) -> &[[u8; 4]] {
+        if order == KeyOrder::Sorted { self.sorted_group(key).rows } else { self.candidates(hash, key) }
     }
 
     /// Returns the row of a candidate, if it is live and has the key.

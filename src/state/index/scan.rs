@@ -34,7 +34,13 @@ enum End {
 
 impl<'s> Scan<'s> {
     pub(super) fn new(runs: &'s [Run], from: Bound<&Pattern>, to: Bound<&Pattern>) -> Self {
-        let cursors = (0..).zip(runs).map(|(at, run)| Cursor { run: at, buckets: run.between(from, to) });
+        Self::of(runs, |run| run.between(from, to))
+    }
+
+    /// Scans the chosen `buckets` of each run.
+    #[inline]
+    pub(super) fn of(runs: &'s [Run], buckets: impl Fn(&Run) -> Range<u32>) -> Self {
+        let cursors = (0..).zip(runs).map(|(at, run)| Cursor { run: at, buckets: buckets(run) });
         Self {
             runs,
             cursors: cursors.filter(|cursor| !cursor.buckets.is_empty()).collect(),

@@ -10,6 +10,7 @@ use super::definition::MAX_FIELDS;
 use super::key::{Pattern, verbatim};
 use super::run::Run;
 use super::scan::Scan;
+use super::term::{KeyRange, Term};
 use super::value::Values;
 use super::{Index, IndexField, IndexValue};
 use crate::format::sections::index::KeyOrder;
@@ -21,6 +22,9 @@ impl Index {
     /// Finds the first record whose leading fields have these values.
     #[inline(always)]
     pub(super) fn first_equal(&self, values: &[IndexValue<'_>]) -> Option<Row<'_>> {
+        if self.follows_references() {
+            return self.along_path(values).next();
+        }
         match (self.plan.order, verbatim(values).filter(|_| !self.plan.has_labels)) {
             (KeyOrder::Hashed(_), Some(key)) => self.first_hashed(key),
             (KeyOrder::Hashed(_), None) => self.first_hashed(self.pattern(values).as_ref()),
@@ -44,9 +48,15 @@ impl Index {
     /// Finds the records whose leading fields have these values.
     pub(super) fn equal<'s>(&'s self, values: &[IndexValue<'_>]) -> impl Iterator<Item = Row<'s>> + use<'s> {
         match self.plan.order {
+            _ if self.follows_references() => Either::Right(Either::Right(self.along_path(values))),
             KeyOrder::Hashed(_) => Either::Left(self.hashed_rows(self.pattern(values))),
-            KeyOrder::Sorted => Either::Right(self.sorted_rows(self.pattern(values))),
+            KeyOrder::Sorted => Either::Right(Either::Left(self.sorted_rows(self.pattern(values)))),
         }
+    }
+
+    #[inline(never)]
+    fn along_path<'s>(&'s self, values: &[IndexValue<'_>]) -> impl Iterator<Item = Row<'s>> + use<'s> {
+        Term::new(self, KeyRange::Equal(self.pattern(values))).rows()
     }
 
     pub(super) fn hashed_rows(&self, key: impl AsRef<[u8]>) -> impl Iterator<Item = Row<'_>> {
@@ -81,8 +91,13 @@ impl Index {
         to: Bound<Pattern>,
     ) -> impl DoubleEndedIterator<Item = Row<'_>> {
         let from = self.above_null(from);
-        Scan::new(&self.runs, from.as_ref(), to.as_ref())
-            .flat_map(|(run, buckets)| buckets.flat_map(|bucket| run.scanned_rows(&self.table, bucket)))
+        if self.follows_references() {
+            return Either::Right(Term::new(self, KeyRange::Between(from, to)).rows());
+        }
+        Either::Left(
+            Scan::new(&self.runs, from.as_ref(), to.as_ref())
+                .flat_map(|(run, buckets)| buckets.flat_map(|bucket| run.scanned_rows(&self.table, bucket))),
+        )
     }
 
     /// Replaces a missing lower bound by one that skips the nulls.
@@ -96,6 +111,13 @@ impl Index {
         &'s self,
         values: &[IndexValue<'_>],
     ) -> impl DoubleEndedIterator<Item = Row<'s>> + use<'s> {
+        let (from, to) = self.beginning_bounds(values);
+        self.between(Included(from), Included(to))
+    }
+
+    /// Returns the first and the last keys of [`Index::beginning`].
+    #[inline]
+    pub(super) fn beginning_bounds(&self, values: &[IndexValue<'_>]) -> (Pattern, Pattern) {
         // The beginning of a date is no date. An address has no beginning, and folding keeps it.
         let last = self.fields().iter().take(values.len()).next_back();
         let is_verbatim = last.is_some_and(|field| !field.is_folded && !field.has_addresses());
@@ -108,7 +130,7 @@ impl Index {
             *prefix = prefix.trim_end_matches('Z');
         }
         let fields = self.fields().len();
-        self.between(Included(Pattern::equal(&values, fields)), Included(Pattern::beginning(&values, fields)))
+        (Pattern::equal(&values, fields), Pattern::beginning(&values, fields))
     }
 
     #[inline]

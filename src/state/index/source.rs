@@ -36,7 +36,9 @@ impl RunSource {
     pub(super) fn find(&self, keys: SpanKeys<'_>, earlier: &[&Index]) -> Result<Option<Run>, Problem> {
         let forms = Self::cell_layout(keys).map(Some).into_iter().chain([None]);
         let forms: Vec<_> = forms.map(|cells| (recipe(keys, cells), cells)).collect();
-        let run = |(recipe, cells), buckets| Some(Run { recipe, buckets, cells, span: keys.span.clone() });
+        let run = |(recipe, cells), buckets| {
+            Some(Run { recipe, buckets, cells, span: keys.span.clone(), first_row: 0 })
+        };
         let known = earlier.iter().flat_map(|index| &index.runs).map(|run| (run.recipe, &run.buckets));
         for (recipe, buckets) in known {
             if let Some(form) = forms.iter().find(|form| form.0 == recipe) {
@@ -73,7 +75,7 @@ impl RunSource {
         }
         let recipe = recipe(keys, cells);
         let buckets = open(segments.finish_derived(recipe, section?)?)?;
-        Ok(Run { recipe, buckets, cells, span: keys.span.clone() })
+        Ok(Run { recipe, buckets, cells, span: keys.span.clone(), first_row: 0 })
     }
 
     /// Returns `None` if the run cannot consist of cells.

@@ -166,6 +166,24 @@ impl Span {
         is_live.then(|| table.base.shards()[section as usize].records.row(row))
     }
 
+    /// Counts the live ones among the rows of a group.
+    #[inline]
+    pub(super) fn count_live(&self, table: &Table, rows: &[[u8; 4]]) -> usize {
+        let numbers = rows.iter().map(|row| u32::from_le_bytes(*row));
+        match self.is_base {
+            true => numbers.filter(|number| table.slots.pair(2 * u64::from(*number)) & DEAD == 0).count(),
+            false => numbers.filter(|number| self.live_row(table, *number).is_some()).count(),
+        }
+    }
+
+    /// Tells whether a row of this span may be dead, without looking at any.
+    pub(super) fn may_have_dead_rows(&self, table: &Table) -> bool {
+        match self.is_base {
+            true => table.base.records() + table.overlay.live_rows() != table.len(),
+            false => table.overlay.has_dead_rows(),
+        }
+    }
+
     /// As [`Span::live_row`], for any number. An unused slot has a copy of a record that may be dead.
     #[inline(always)]
     pub(super) fn checked_row<'t>(&self, table: &'t Table, number: u32) -> Option<Row<'t>> {

@@ -184,9 +184,9 @@ fn position<K: IndexKey>(own: &Schema, state: &State, name: &str) -> Result<usiz
     let are_same = index.fields().iter().zip(&types).all(|(field, asked)| {
         field.value_type() == asked || matches!((field.value_type(), asked), (Type::Enum(_), Type::UInt16))
     });
-    if table.name() == index.table.name() && index.accepts(types.len()) && are_same {
+    if table.name() == index.definition.type_name && index.accepts(types.len()) && are_same {
         return Ok(at);
     }
-    let declared = format!("{} by {}", index.table.name(), index.plan.fields_text());
+    let declared = format!("{} by {}", index.definition.type_name, index.plan.fields_text());
     Err(Problem::Handle { declared, asked: format!("{} by {}", table.name(), type_name::<K>()) })
 }

@@ -1,5 +1,7 @@
 //! The lines of an index in a view.
 
+use std::sync::Arc;
+
 use super::fold::{PAIRS, UNICODE_VERSION};
 use super::plan::Plan;
 use super::run::Run;
@@ -14,8 +16,26 @@ use crate::state::view::{Files, Parts, label_word, path_word, type_word};
 
 /// The feature of views and readers that know the lines `cells`.
 const INDEX_CELLS: &str = "index-cells";
+/// The feature of views and readers that know reference indexes.
+pub(crate) const REFERENCES: &str = "references";
 
 impl State {
+    /// Returns the lines about references that precede the tables.
+    pub(in crate::state) fn tracking_lines(&self) -> String {
+        if self.references.indexes.is_empty() && self.references.tracked.is_empty() {
+            return String::new();
+        }
+        let tracks = self.references.tracked.iter().map(|tracked| {
+            format!("tracks {} {}{}\n", word(&tracked.type_name), tracked.hash, numbers(&tracked.indexes))
+        });
+        format!("needs {REFERENCES}\n{}", tracks.collect::<String>())
+    }
+
+    /// Iterates over the declared indexes, except those of intervals, and then over the reference indexes.
+    pub(in crate::state) fn indexes_with_references(&self) -> impl Iterator<Item = &Index> {
+        self.indexes.iter().chain(self.references.indexes.iter().map(|index| &**index))
+    }
+
     /// Returns the line with the table of case folding, if an index ignores letter case.
     pub(in crate::state) fn folding_line(&self, files: &mut Files<'_>) -> String {
         let intervals = self.interval_indexes.iter().map(|index| &index.sorted);
@@ -27,18 +47,35 @@ impl State {
     }
 }
 
+/// Lists the numbers of reference indexes, which are their names, each after a space.
+fn numbers(indexes: &[Arc<Index>]) -> String {
+    indexes.iter().map(|index| format!(" {}", index.definition.name)).collect()
+}
+
 impl Index {
+    /// Returns the name of the table that the runs cover.
+    pub(in crate::state) fn table_name(&self) -> &str {
+        self.table.name()
+    }
+
     pub(in crate::state) fn segments(&self) -> impl Iterator<Item = &Segment> {
         self.runs.iter().map(|run| run.buckets.places().0)
     }
 
     pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
-        let mut lines = format!("index {} {}\n", word(&self.definition.name), self.definition.kind);
+        let mut lines = match &self.plan.references {
+            Some(keys) => format!("index {} reference {}\n", self.definition.name, keys.target),
+            None => format!("index {} {}\n", word(&self.definition.name), self.definition.kind),
+        };
         lines.extend(self.fields().iter().map(|field| self.field_lines(field)));
+        if self.follows_references() {
+            lines += &format!("via{}\n", numbers(&self.via));
+        }
         if self.runs.iter().any(|run| run.cells.is_some()) {
             lines += &format!("needs {INDEX_CELLS}\n");
         }
-        for run in &self.runs {
+        // A reader could not choose among no buckets.
+        for run in self.runs.iter().filter(|run| run.buckets.len() > 0) {
             lines += &run.view(&self.plan, parts, files)?;
         }
         Ok(lines)
@@ -47,7 +84,9 @@ impl Index {
     fn field_lines(&self, field: &IndexField) -> String {
         let (value_type, label) = (type_word(&self.plan.schema, field.value_type()), field.label.as_ref());
         let folded = if field.is_folded { " folded" } else { "" };
-        let mut lines = format!("on {} {value_type} {}{folded}\n", word(field.name()), label_word(label));
+        let words = if field.has_words { " words" } else { "" };
+        let mut lines =
+            format!("on {} {value_type} {}{folded}{words}\n", word(field.name()), label_word(label));
         if label.is_some_and(Logical::is_decimal) {
             lines += "needs index-on-long-decimal\n";
         }

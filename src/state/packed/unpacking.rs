@@ -59,7 +59,8 @@ impl State {
             UnpackError::Cache(error) => Error::from(error),
             UnpackError::Rows(error) => Error::new(ErrorKind::Corrupt, error.to_string()),
         })?;
-        let mut state = Self { indexes: Arc::default(), interval_indexes: Arc::default(), ..self.clone() };
+        let mut state = self.clone();
+        state.drop_indexes();
         for table in &mut state.tables {
             if table.base.shards().is_empty() {
                 table.base.wants_packing.store(false, Relaxed);

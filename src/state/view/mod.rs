@@ -35,6 +35,7 @@ impl State {
         if self.filter.part().is_some() {
             lines += &format!("needs {PARTIAL_TYPES}\n");
         }
+        lines += &self.tracking_lines();
         let folding = self.folding_line(&mut files);
         let tables = self.tables.iter().map(|table| self.table_lines(table, &mut files));
         let tables = tables.collect::<Result<String, _>>()?;
@@ -68,7 +69,7 @@ impl State {
                 lines += &format!("level {}{}\n", level(table, sections, files), parts.changes(sections));
             }
         }
-        for index in self.indexes.iter().filter(|index| index.definition().type_name == table.name()) {
+        for index in self.indexes_with_references().filter(|index| index.table_name() == table.name()) {
             lines += &index.view(&parts, files)?;
         }
         for index in

@@ -3,13 +3,13 @@
 //! A field with `$references` contains the key of a record of another type. Such fields can be nested in groups, structs and lists of structs, and a
 //! struct can contain itself. The plan is therefore a graph: each struct has edges to its key fields and to structs that lead to more of them.
 
+mod describe;
 #[cfg(test)]
 mod tests;
 mod visit;
 
 use crate::schema::{Field, FieldKind, Schema, StructIndex, Type, TypeIndex};
 
-use super::dynamic::find_field;
 use super::key::kind_of;
 use super::route::{FieldRoute, RouteValue};
 use super::{DynamicValue, KeyBytes, KeyKind, WireError};
@@ -60,22 +60,40 @@ enum Parts {
 impl ReferencePlan {
     /// Compiles a plan for all references of the type at `index`.
     pub(crate) fn all(schema: &Schema, index: TypeIndex) -> Self {
+        Self::chosen(schema, index, &[], |_| true)
+    }
+
+    /// Compiles a plan for the references to wanted types, except those at the end of the `excluded` fields.
+    pub(crate) fn chosen(
+        schema: &Schema,
+        index: TypeIndex,
+        excluded: &[&[usize]],
+        is_wanted: impl Fn(TypeIndex) -> bool,
+    ) -> Self {
         let mut plan = Self::of(schema, index);
-        let mut structs = vec![plan.root];
-        let mut at = 0;
-        while at < structs.len() {
+        // A struct that an exclusion leads through gets a node of its own, so that its other places keep the reference.
+        let mut places = vec![(plan.root, excluded.to_vec())];
+        while let Some((structure, excluded)) = places.get(plan.nodes.len()).cloned() {
             let mut edges = Vec::new();
-            for (field, definition) in schema.structure(structs[at]).fields.iter().enumerate() {
-                if let Some(held) = plan.add_key_field(schema, structs[at], definition) {
+            for (field, definition) in schema.structure(structure).fields.iter().enumerate() {
+                let target = definition.references.as_ref().and_then(|name| schema.find_type(name));
+                if target.is_some_and(&is_wanted)
+                    && !excluded.contains(&&[field][..])
+                    && let Some(held) = plan.add_key_field(schema, structure, definition)
+                {
                     edges.push(Edge { field, to: Destination::Key(held) });
                 }
                 // A struct that is a key can contain other keys.
-                if let Some(inner) = inner_struct(definition) {
-                    edges.push(Edge { field, to: Destination::Node(node_of(&mut structs, inner)) });
+                if let Some(inner) = definition.innermost_struct() {
+                    let within = excluded.iter().copied().filter_map(|fields| fields.strip_prefix(&[field]));
+                    let within: Vec<_> = within.filter(|fields| !fields.is_empty()).collect();
+                    edges.push(Edge {
+                        field,
+                        to: Destination::Node(position_in(&mut places, (inner, within))),
+                    });
                 }
             }
             plan.nodes.push(edges);
-            at += 1;
         }
         plan.drop_dead_ends();
         plan
@@ -83,20 +101,19 @@ impl ReferencePlan {
 
     /// Compiles a plan for the reference at a dotted path, or returns `None` if there is none. An optional group stands for its value.
     pub(crate) fn at(schema: &Schema, index: TypeIndex, path: &str) -> Option<Self> {
+        Self::along(schema, index, &schema.leg(index, path).filter(|leg| leg.rest.is_none())?.fields)
+    }
+
+    /// As [`ReferencePlan::at`], with the position of each field in its struct or group.
+    pub(crate) fn along(schema: &Schema, index: TypeIndex, fields: &[usize]) -> Option<Self> {
         let mut plan = Self::of(schema, index);
-        let mut at = plan.root;
-        let mut names = path.split('.');
-        let mut field = find_field(schema.structure(at), names.next()?)?;
-        for name in names {
-            at = plan.enter(schema, at, field)?;
-            field = find_field(schema.structure(at), name)?;
+        let (mut at, (last, before)) = (plan.root, fields.split_last()?);
+        for field in before {
+            plan.nodes.push(vec![Edge { field: *field, to: Destination::Node(plan.nodes.len() + 1) }]);
+            at = schema.structure(at).fields[*field].innermost_struct()?;
         }
-        if let FieldKind::Group(group) = field.kind {
-            at = plan.enter(schema, at, field)?;
-            field = schema.optional_value(group)?;
-        }
-        let held = plan.add_key_field(schema, at, field)?;
-        plan.nodes.push(vec![Edge { field: field_index(schema, at, field), to: Destination::Key(held) }]);
+        let held = plan.add_key_field(schema, at, &schema.structure(at).fields[*last])?;
+        plan.nodes.push(vec![Edge { field: *last, to: Destination::Key(held) }]);
         Some(plan)
     }
 
@@ -107,16 +124,6 @@ impl ReferencePlan {
 
     fn of(schema: &Schema, index: TypeIndex) -> Self {
         Self { root: schema.record_type(index).structure, nodes: Vec::new(), held: Vec::new() }
-    }
-
-    /// Adds an edge for `field` and returns the struct that it leads to.
-    fn enter(&mut self, schema: &Schema, at: StructIndex, field: &Field) -> Option<StructIndex> {
-        let inner = inner_struct(field)?;
-        self.nodes.push(vec![Edge {
-            field: field_index(schema, at, field),
-            to: Destination::Node(self.nodes.len() + 1),
-        }]);
-        Some(inner)
     }
 
     /// Adds `field` to the fields with keys, if it references a type of the schema, and returns its index.
@@ -201,26 +208,10 @@ fn bits_of(value: DynamicValue<'_>) -> u64 {
     }
 }
 
-/// Returns the node of `structure`, which is added if it is missing.
-fn node_of(structs: &mut Vec<StructIndex>, structure: StructIndex) -> usize {
-    structs.iter().position(|known| *known == structure).unwrap_or_else(|| {
-        structs.push(structure);
-        structs.len() - 1
+/// Returns the position of `item`, which is added if it is missing.
+fn position_in<T: PartialEq>(items: &mut Vec<T>, item: T) -> usize {
+    items.iter().position(|known| *known == item).unwrap_or_else(|| {
+        items.push(item);
+        items.len() - 1
     })
-}
-
-fn field_index(schema: &Schema, at: StructIndex, field: &Field) -> usize {
-    let fields = &schema.structure(at).fields;
-    fields.iter().position(|known| known.name == field.name).expect("the field is one of this struct")
-}
-
-/// Returns the group or struct of a field, or of the elements of a list field.
-fn inner_struct(field: &Field) -> Option<StructIndex> {
-    match &field.kind {
-        FieldKind::Group(inner) => Some(*inner),
-        FieldKind::Slot { value_type, .. } => match value_type.innermost() {
-            Type::Struct(inner) => Some(*inner),
-            _ => None,
-        },
-    }
 }
