@@ -13,6 +13,8 @@ mod golden;
 #[cfg(feature = "serde")]
 mod intervals;
 mod logical;
+#[cfg(feature = "serde")]
+mod object_models;
 mod packed_rows;
 mod pages;
 mod partitions;

@@ -10,6 +10,7 @@ mod metrics;
 mod multiplex;
 #[cfg(target_os = "linux")]
 mod packed;
+mod references;
 mod room;
 mod socket;
 

@@ -30,7 +30,7 @@ mod overtaken;
 mod pace;
 #[cfg(target_os = "linux")]
 mod packed;
-mod parcels;
+pub(crate) mod parcels;
 mod part_sums;
 mod parts;
 mod patches;
