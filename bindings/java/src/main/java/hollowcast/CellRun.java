@@ -2,6 +2,7 @@ package hollowcast;
 
 import hollowcast.ValueType.Kind;
 import java.nio.ByteBuffer;
+import java.util.stream.LongStream;
 
 /**
  * A hashed run without keys. A cell only suggests a row, whose field is compared, so a damaged one finds no wrong
@@ -9,8 +10,9 @@ import java.nio.ByteBuffer;
  *
  * @param cells reaches to the end of the file
  * @param rowBits the number of the lowest bits of a cell that hold its row; the others are from the hash
+ * @param firstRow as for a {@link Run}
  */
-record CellRun(ByteBuffer cells, ByteBuffer starts, int buckets, int rowBits, Slot field, Part[] parts) {
+record CellRun(ByteBuffer cells, ByteBuffer starts, int buckets, int rowBits, Slot field, Part[] parts, long firstRow) {
     /** The feature of views and readers that know such runs. */
     static final String FEATURE = "index-cells";
 
@@ -43,6 +45,19 @@ record CellRun(ByteBuffer cells, ByteBuffer starts, int buckets, int rowBits, Sl
             row -= part.count();
         }
         return null;
+    }
+
+    /** Returns the live rows that have a key. */
+    RowList find(byte[] key, long hash) {
+        int bucket = Part.scale(hash, buckets);
+        int end = startOf(bucket + 1);
+        LongStream.Builder rows = LongStream.builder();
+        for (int at = startOf(bucket); (at = nextCandidate(at, end, hash)) < end; at += Integer.BYTES) {
+            if (read(at, hash, key, null, RecordReader.STRUCTS) != null) {
+                rows.add(firstRow + rowAt(at, hash));
+            }
+        }
+        return RowList.sorted(rows.build().toArray());
     }
 
     private int rowAt(int at, long hash) {

@@ -54,6 +54,22 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
+    /**
+     * Computes a value for each version; see {@link ConsumerBuilder#derive}.
+     *
+     * @param <T> the class of the value
+     */
+    @FunctionalInterface
+    public interface Derivation<T> {
+        /**
+         * Returns the value for {@code next}, or throws to refuse that version.
+         *
+         * @param previous the value of {@code old}. Requests still use it, so it must not be modified
+         * @param old the state that is replaced, which may be a later version. Both are null at the start
+         */
+        T derive(T previous, State old, State next) throws Exception;
+    }
+
     Consumer(Follower.Options options, Duration timeout) {
         follower = new Follower(options);
         follower.thread.start();

@@ -4,6 +4,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,6 +22,7 @@ public final class ConsumerBuilder {
     private final List<Consumer.Check> checks = new ArrayList<>();
     private final List<BiConsumer<State, State>> changeListeners = new ArrayList<>();
     private final List<java.util.function.Consumer<HollowcastException>> failureListeners = new ArrayList<>();
+    private final Map<Class<?>, Consumer.Check> derivations = new LinkedHashMap<>();
     private long pinned;
     private boolean likeHollow;
     private boolean hasName;
@@ -134,7 +137,12 @@ public final class ConsumerBuilder {
         return this;
     }
 
-    /** Declares an {@link Index} that finds records with equal values. Fields are dotted names, also through lists. */
+    /**
+     * Declares an {@link Index} that finds records with equal values.
+     *
+     * @param fields dotted names, also through lists and references, as in {@code "source.maintainer.name"}. All must
+     *     lie behind the same references. A lone {@code "summary:words"} has the words for {@link Search#words}
+     */
     public ConsumerBuilder hashIndex(String name, String type, String... fields) {
         return index(name, "hash", type, fields);
     }
@@ -178,6 +186,35 @@ public final class ConsumerBuilder {
             }
             say("needs", "ignore-case").say("ignore-case", name);
         }
+        return this;
+    }
+
+    /**
+     * Prepares {@link State#deepChangesSince} for a type, with an index on each reference that can be reached from it.
+     * References to types that are not loaded are left out.
+     *
+     * @param excluded references not to follow, such as {@code "Package.depends"}. Calls for one type add up
+     */
+    public ConsumerBuilder trackReferences(String type, String... excluded) {
+        return say("needs", ReferenceIndex.FEATURE)
+                .say("track", Stream.concat(Stream.of(type), Stream.of(excluded)).toArray(String[]::new));
+    }
+
+    /**
+     * Computes a value, such as a cache, that {@link State#derived} returns together with its version.
+     *
+     * <p>It runs after the tests of {@link #accept}, before each switch to another version, including pins. An
+     * exception refuses the version. A compaction keeps the value, so a {@link State} or {@link Struct} in it keeps old
+     * files mapped. Several classes are derived in the order of the calls, and a later one can read the earlier ones.
+     * A second call for the same class replaces the first.
+     */
+    public <T> ConsumerBuilder derive(Class<T> type, Consumer.Derivation<T> derivation) {
+        Objects.requireNonNull(derivation);
+        derivations.put(Objects.requireNonNull(type), (old, next) -> {
+            var values = new HashMap<>(next.derived);
+            values.put(type, derivation.derive(old == null ? null : old.derived(type), old, next));
+            next.derived = values;
+        });
         return this;
     }
 
@@ -323,8 +360,8 @@ public final class ConsumerBuilder {
         String lines = hello + metricsLine + Line.format("knows", ViewReader.PACKED_ROWS) + packedLines();
         var classes = new ClassReader(converters, likeHollow, new FieldWatch());
         return new Consumer(new Follower.Options(lines, pinned, hasName, hasPart, socket, program, all,
-                List.copyOf(checks), List.copyOf(changeListeners), List.copyOf(failureListeners), forcesCollections,
-                classes), timeout);
+                List.copyOf(checks), List.copyOf(derivations.values()), List.copyOf(changeListeners),
+                List.copyOf(failureListeners), forcesCollections, classes), timeout);
     }
 
     /** Reads the variable here, because a sidecar has other variables than this program. */

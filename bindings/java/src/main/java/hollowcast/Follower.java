@@ -42,7 +42,8 @@ final class Follower {
 
     /** What a builder has collected. {@code hello} has the lines that each agent gets. */
     record Options(String hello, long pinned, boolean hasName, boolean hasPart, Path socket, Path program,
-            List<String> arguments, List<Consumer.Check> checks, List<BiConsumer<State, State>> changeListeners,
+            List<String> arguments, List<Consumer.Check> checks, List<Consumer.Check> derivations,
+            List<BiConsumer<State, State>> changeListeners,
             List<java.util.function.Consumer<HollowcastException>> failureListeners, boolean forcesCollections,
             ClassReader classes) { }
 
@@ -268,11 +269,17 @@ final class Follower {
         }
         boolean isSame = old != null && old.content.equals(view.get(0).word(3));
         if (refusal == null && !isSame && !view.get(0).word(4).equals("known")) {
-            refusal = check(options.checks, old, next);
+            boolean isSuccessor = old != null && old.dataset.equals(next.dataset) && old.version() < next.version();
+            refusal = check(options.checks, isSuccessor ? old : null, next);
         } else if (refusal == null && old == null) {
             // An earlier run has accepted this version, but the agent has yet to learn what the program needs.
             check(options.checks.stream().filter(each -> each instanceof Requirement || each instanceof Expectation)
                     .toList(), null, next);
+        }
+        if (refusal == null && isSame) {
+            next.derived = old.derived;
+        } else if (refusal == null) {
+            refusal = check(options.derivations, old, next);
         }
         if (refusal != null) {
             agent.send(Line.format("refuse", Line.shortened(refusal)));
@@ -296,10 +303,9 @@ final class Follower {
 
     /** Returns why the program refuses a state, or null. */
     private String check(List<Consumer.Check> checks, State old, State next) {
-        boolean isSuccessor = old != null && old.dataset.equals(next.dataset) && old.version() < next.version();
         try {
             for (Consumer.Check check : checks) {
-                check.check(isSuccessor ? old : null, next);
+                check.check(old, next);
             }
             return null;
         } catch (Exception | AssertionError | StackOverflowError | LinkageError refusal) {

@@ -3,6 +3,7 @@ package hollowcast;
 import hollowcast.Run.Group;
 import java.io.ByteArrayOutputStream;
 import java.nio.IntBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -15,40 +16,58 @@ import java.util.function.Supplier;
  * <p>The values of a search have the classes that {@link Struct} lists, or are null. A logical type may also be a text
  * in any notation, but no host name. Values that do not fit the fields throw {@link IllegalArgumentException}. A
  * record has a key for each element of an indexed list, and is found once for each that matches.
+ *
+ * <p>An index that follows references finds a record once, and never if the references are null or dangle.
  */
 public final class Index {
     /** Only null lies below these bytes. */
     private static final byte[] AFTER_NULL = {1};
 
+    /** The table whose records the index finds. */
     final Table table;
+    /** The table whose rows the runs have. It is another one, or is reached again, if the index follows references. */
+    final Table keyed;
+    /** The references that lead back from {@link #keyed} to {@link #table}. */
+    final List<ReferenceIndex> via;
+    final String name;
+    final boolean isSorted;
     private final Line line;
-    private final String name;
-    private final boolean isSorted;
     private final boolean isReversed;
     /** Whether the only field is a Text without a logical type, whose letter case counts. */
     private final boolean isOnText;
     private final List<Column> columns;
     private final Run[] runs;
     private final CellRun[] cellRuns;
+    /** See {@link #fields()}. Threads may race for it, since the list is immutable. */
+    private List<Slot> fields;
 
     /** An indexed field, with its name for errors. {@code folding} is null unless letter case is ignored. */
-    record Column(String name, ValueType type, String label, IntBuffer folding, Converters converters) {
+    record Column(String name, ValueType type, String label, IntBuffer folding, boolean hasWords,
+            Converters converters) {
         Object stored(Object value) {
             return KeyValues.stored(value, name, type, converters);
         }
+
+        /** Returns the class in which a stored value gets its key. Unlike a string, bytes are never respelled. */
+        Class<?> storedClass() {
+            if (type.isPointer()) {
+                boolean isParsed = label.equals("ip") || label.equals("network") || Keys.isLongDecimal(type);
+                return isParsed ? String.class : byte[].class;
+            }
+            return type.kind() == ValueType.Kind.FLOAT ? Double.class : State.keyClass(type);
+        }
     }
 
-    /** Matches one key, or all keys that begin with its bytes. */
-    private record Bound(byte[] bytes, boolean isPrefix) { }
-
-    Index(Line line, Table table, List<Column> columns, Run[] runs, CellRun[] cellRuns) {
-        this(line, table, columns, runs, cellRuns, false);
+    Index(Line line, Table keyed, List<ReferenceIndex> via, List<Column> columns, Run[] runs, CellRun[] cellRuns) {
+        this(line, keyed, via, columns, runs, cellRuns, false);
     }
 
-    private Index(Line line, Table table, List<Column> columns, Run[] runs, CellRun[] cellRuns,
-            boolean isReversed) {
+    private Index(Line line, Table keyed, List<ReferenceIndex> via, List<Column> columns, Run[] runs,
+            CellRun[] cellRuns, boolean isReversed) {
         this.line = line;
-        this.table = table;
+        this.keyed = keyed;
+        this.via = via;
+        table = tableOf(keyed, via);
         name = line.text(1);
         isSorted = line.word(2).equals("sorted");
         this.isReversed = isReversed;
@@ -68,22 +87,26 @@ public final class Index {
 
     /** Finds the records whose fields have these values. A sorted index needs only the leading ones. */
     public Records find(Object... values) {
+        if (isSorted || !via.isEmpty()) {
+            return within(keysEqualTo(values));
+        }
         String text = textOf(values);
-        Bound key = exact(values, text);
-        return () -> isSorted ? between(key, key, true) : matches(key, text, RecordReader.STRUCTS);
+        byte[] key = exact(values, text);
+        return () -> matches(key, text, RecordReader.STRUCTS);
     }
 
     /** Like {@link #find}, with any kind of result. */
     <T> Results<T> read(Object[] values, Supplier<? extends Function<Struct, T>> readers) {
+        if (isSorted || !via.isEmpty()) {
+            KeyRange keys = keysEqualTo(values);
+            return () -> new MappedIterator<>(walk(keys), readers.get());
+        }
         String text = textOf(values);
-        Bound key = exact(values, text);
+        byte[] key = exact(values, text);
         return () -> {
             Function<Struct, T> reader = readers.get();
-            if (!isSorted && reader instanceof RecordReader.Planned<T> planned) {
-                return matches(key, text, planned);
-            }
-            return new MappedIterator<>(
-                    isSorted ? between(key, key, true) : matches(key, text, RecordReader.STRUCTS), reader);
+            return reader instanceof RecordReader.Planned<T> planned ? matches(key, text, planned)
+                    : new MappedIterator<>(matches(key, text, RecordReader.STRUCTS), reader);
         };
     }
 
@@ -92,9 +115,7 @@ public final class Index {
      * last value is a prefix. Without values, it finds all records, nulls first.
      */
     public Records startingWith(Object... values) {
-        checkSorted();
-        Bound prefix = bound(values == null ? new Object[1] : values, true);
-        return () -> between(prefix, prefix, true);
+        return within(keysStartingWith(values));
     }
 
     /**
@@ -104,11 +125,7 @@ public final class Index {
      * bound. Without a lower bound, nulls are skipped. NaN is refused.
      */
     public Records range(Object from, Object to) {
-        checkSorted();
-        Bound lower = limit(from);
-        Bound upper = limit(to);
-        Bound first = lower.bytes.length == 0 ? new Bound(AFTER_NULL, false) : lower;
-        return () -> between(first, upper, upper.bytes.length == 0);
+        return within(keysBetween(from, to));
     }
 
     /**
@@ -117,15 +134,122 @@ public final class Index {
      */
     public Index reversed() {
         checkSorted();
-        return new Index(line, table, columns, runs, cellRuns, !isReversed);
+        return new Index(line, keyed, via, columns, runs, cellRuns, !isReversed);
     }
 
     /** Lets the searches return a generated class. It throws {@link IllegalArgumentException} for another type. */
     public <T> TypedIndex<T> as(String type, Function<Struct, T> wrap) {
+        checkType(type);
+        return new TypedIndex<>(this, () -> wrap);
+    }
+
+    static Table tableOf(Table keyed, List<ReferenceIndex> via) {
+        return via.isEmpty() ? keyed : via.get(via.size() - 1).table();
+    }
+
+    void checkType(String type) {
         if (!type.equals(table.name())) {
             throw new IllegalArgumentException("the index " + name + " is on " + table.name() + ", not on " + type);
         }
-        return new TypedIndex<>(this, () -> wrap);
+    }
+
+    void checkSorted() {
+        if (!isSorted) {
+            throw new UnsupportedOperationException("the index " + name + " has no order; declare it with sortedIndex");
+        }
+    }
+
+    boolean hasWords() {
+        return columns.get(0).hasWords;
+    }
+
+    /** Tells whether each record has exactly one key, which consists of its own fields. */
+    boolean hasOneKeyEach() {
+        return !fields().isEmpty();
+    }
+
+    KeyRange keysEqualTo(Object[] values) {
+        byte[] key = exact(values, textOf(values));
+        return orNull(values).length < columns.size() ? KeyRange.startingWith(key) : KeyRange.only(key);
+    }
+
+    KeyRange keysStartingWith(Object[] given) {
+        checkSorted();
+        Object[] values = orNull(given);
+        byte[] prefix = encode(values, true);
+        // A decimal is no prefix of those with more places.
+        return values.length == columns.size() && Keys.isLongDecimal(columns.get(values.length - 1).type)
+                ? KeyRange.only(prefix) : KeyRange.startingWith(prefix);
+    }
+
+    KeyRange keysBetween(Object from, Object to) {
+        checkSorted();
+        byte[] lower = limit(from);
+        byte[] upper = limit(to);
+        return new KeyRange(lower.length == 0 ? AFTER_NULL : lower, upper.length == 0 ? null : upper);
+    }
+
+    /** Returns the key for {@link Search#after}. It must belong to one record, or its ties would be skipped. */
+    byte[] cursor(Object[] values) {
+        List<String> key = Arrays.stream(table.key).map(field -> table.name() + "." + field.name()).toList();
+        if (key.isEmpty() || !via.isEmpty() || !columns.stream().filter(column -> column.folding == null)
+                .map(Column::name).toList().containsAll(key)) {
+            throw new IllegalArgumentException("after would skip records with equal keys in the index " + name + "; "
+                    + (key.isEmpty() ? "give " + table.name() + " a primary key, and add it to the index"
+                    : "order by an index that also has " + key + ", and does not ignore their letter case"));
+        } else if (orNull(values).length < columns.size()) {
+            throw miscount(orNull(values));
+        }
+        return encode(orNull(values), false);
+    }
+
+    /** Returns the only key of a record; or null for a value that cannot be searched for, such as the year 10000. */
+    byte[] keyOf(Struct record) {
+        List<Slot> own = fields();
+        Object[] values = new Object[own.size()];
+        try {
+            Arrays.setAll(values, at -> record.get(own.get(at), columns.get(at).storedClass()));
+            return encode(values, false);
+        } catch (IllegalArgumentException unsearchable) {
+            return null;
+        }
+    }
+
+    /** Returns the rows of {@link #keyed} for one key after the other, and then null. */
+    Supplier<RowList> lists(KeyRange keys, boolean isBackwards) {
+        if (isSorted) {
+            var groups = new RangeCursor(runs, keys, isBackwards);
+            return () -> RowList.of(groups.nextGroup());
+        }
+        long hash = Xxh3.hash(keys.from(), keyed.seed);
+        var lists = new ArrayList<RowList>(cellRuns.length + runs.length);
+        for (CellRun run : cellRuns) {
+            lists.add(run.find(keys.from(), hash));
+        }
+        for (Run run : runs) {
+            Group group = run.find(keys.from(), hash);
+            if (group != null) {
+                lists.add(RowList.of(group));
+            }
+        }
+        return RowList.inTurn(lists);
+    }
+
+    /** Returns the indexed fields; or none if one of them lies behind a reference or in a list, or has words. */
+    private List<Slot> fields() {
+        List<Slot> known = fields;
+        if (known == null) {
+            known = columns.stream().map(column -> table.layout.find(column.name.substring(table.name().length() + 1)))
+                    .filter(field -> field != null && field.type().kind() != ValueType.Kind.LIST).toList();
+            known = known.size() == columns.size() && via.isEmpty() && !hasWords() ? List.copyOf(known) : List.of();
+            fields = known;
+        }
+        return known;
+    }
+
+    /** Java passes a lone null in place of the array. */
+    private static Object[] orNull(Object[] values) {
+        return values == null ? new Object[1] : values;
     }
 
     /** Returns the only value if it is a text that the index has as it is stored; or else null. */
@@ -133,26 +257,24 @@ public final class Index {
         return isOnText && values != null && values.length == 1 && values[0] instanceof String text ? text : null;
     }
 
-    private Bound exact(Object[] values, String text) {
-        return text != null ? new Bound(Keys.indexed(text), false)
-                : bound(values == null ? new Object[1] : values, false);
+    private byte[] exact(Object[] values, String text) {
+        return text != null ? Keys.indexed(text) : encode(orNull(values), false);
     }
 
-    private <T> Iterator<T> matches(Bound key, String text, RecordReader<T> reader) {
-        return new Matches<>(cellRuns, runs, key.bytes, text, Xxh3.hash(key.bytes, table.seed), reader);
+    private <T> Iterator<T> matches(byte[] key, String text, RecordReader<T> reader) {
+        return new Matches<>(cellRuns, runs, key, text, Xxh3.hash(key, keyed.seed), reader);
     }
 
-    private Cursor between(Bound from, Bound to, boolean includesTo) {
-        return isReversed ? new Backwards(from, to, includesTo) : new Between(from, to, includesTo);
+    private Records within(KeyRange keys) {
+        return () -> walk(keys);
     }
 
-    private void checkSorted() {
-        if (!isSorted) {
-            throw new UnsupportedOperationException("the index " + name + " has no order; declare it with sortedIndex");
-        }
+    private Iterator<Struct> walk(KeyRange keys) {
+        return via.isEmpty() ? new RangeCursor(runs, keys, isReversed)
+                : new Term(this, keys).walk(isReversed).records();
     }
 
-    private Bound limit(Object given) {
+    private byte[] limit(Object given) {
         Object[] values = given == null ? new Object[0] : Keys.spread(given);
         for (int at = 0; at < Math.min(values.length, columns.size()); at++) {
             Column column = columns.get(at);
@@ -161,125 +283,23 @@ public final class Index {
                         column.name + " cannot be compared with NaN; pass null for no bound");
             }
         }
-        return bound(values, false);
+        return encode(values, false);
     }
 
-    private Bound bound(Object[] values, boolean isOpen) {
+    private byte[] encode(Object[] values, boolean isOpen) {
         if (values.length > columns.size() || values.length < columns.size() && !isSorted) {
-            throw new IllegalArgumentException("the index " + name + " is on " + columns.stream().map(Column::name)
-                    .toList() + ", but the values are " + Arrays.toString(values));
+            throw miscount(values);
         }
         var key = new ByteArrayOutputStream();
         for (int at = 0; at < values.length; at++) {
             Keys.appendIndexed(key, columns.get(at), columns.get(at).stored(values[at]), at == columns.size() - 1,
                     isOpen && at == values.length - 1);
         }
-        // A decimal is no prefix of those with more places.
-        return new Bound(key.toByteArray(),
-                values.length < columns.size() || isOpen && !Keys.isLongDecimal(columns.get(values.length - 1).type));
+        return key.toByteArray();
     }
 
-    /** Iterates over the rows of groups that are not dead. */
-    abstract static class Rows extends Cursor {
-        private Group group;
-        private int at;
-
-        /** Returns the next group, or null at each call after the last one. */
-        abstract Group nextGroup();
-
-        @Override
-        Struct advance() {
-            Struct record = null;
-            while (record == null) {
-                if (group == null || at == group.end()) {
-                    group = nextGroup();
-                    if (group == null) {
-                        return null;
-                    }
-                    at = group.rows();
-                } else {
-                    record = group.run().recordAt(at);
-                    at += 4;
-                }
-            }
-            return record;
-        }
-    }
-
-    /** Merges the groups between two bounds from sorted runs, of which there are few. */
-    private final class Between extends Rows {
-        private final int[] buckets = new int[runs.length];
-        private final Bound to;
-        private final boolean includesTo;
-
-        Between(Bound from, Bound to, boolean includesTo) {
-            Arrays.setAll(buckets, at -> runs[at].firstFrom(from.bytes, false, true));
-            this.to = to;
-            this.includesTo = includesTo;
-        }
-
-        @Override
-        Group nextGroup() {
-            Group lowest = null;
-            int lowestRun = 0;
-            for (int at = 0; at < buckets.length; at++) {
-                Run run = runs[at];
-                Group group = buckets[at] == run.buckets() ? null : run.groupAt(run.startOf(buckets[at]));
-                if (group != null && (lowest == null || group.compare(lowest.keyBytes(), false) < 0)) {
-                    lowest = group;
-                    lowestRun = at;
-                }
-            }
-            int order = lowest == null ? 1 : lowest.compare(to.bytes, to.isPrefix);
-            if (order > 0 || order == 0 && !includesTo) {
-                return null;
-            }
-            buckets[lowestRun]++;
-            return lowest;
-        }
-    }
-
-    /** Like {@link Between}, from the end: also equal keys of several runs, and the rows of a group. */
-    private final class Backwards extends Cursor {
-        /** The first bucket of each run that has been read, or lies beyond the upper bound. */
-        private final int[] buckets = new int[runs.length];
-        private final Bound from;
-        private Group group;
-        private int at;
-
-        Backwards(Bound from, Bound to, boolean includesTo) {
-            Arrays.setAll(buckets, run -> runs[run].firstFrom(to.bytes, to.isPrefix, !includesTo));
-            this.from = from;
-        }
-
-        @Override
-        Struct advance() {
-            Struct record = null;
-            while (record == null && (group != null && at > group.rows() || takesGroup())) {
-                at -= 4;
-                record = at < group.rows() ? null : group.run().recordAt(at);
-            }
-            return record;
-        }
-
-        private boolean takesGroup() {
-            Group highest = null;
-            int highestRun = 0;
-            for (int number = 0; number < buckets.length; number++) {
-                Run run = runs[number];
-                Group last = buckets[number] == 0 ? null : run.groupAt(run.startOf(buckets[number] - 1));
-                if (last != null && (highest == null || last.compare(highest.keyBytes(), false) >= 0)) {
-                    highest = last;
-                    highestRun = number;
-                }
-            }
-            if (highest == null || highest.compare(from.bytes, false) < 0) {
-                return false;
-            }
-            buckets[highestRun]--;
-            group = highest;
-            at = group.end();
-            return true;
-        }
+    private IllegalArgumentException miscount(Object[] values) {
+        return new IllegalArgumentException("the index " + name + " is on "
+                + columns.stream().map(Column::name).toList() + ", but the values are " + Arrays.toString(values));
     }
 }

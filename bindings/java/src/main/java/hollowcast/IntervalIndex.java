@@ -117,11 +117,12 @@ public final class IntervalIndex {
     }
 
     /** Merges the matches of the runs, of which there are few, in descending order of their keys. */
-    private final class Containing extends Index.Rows {
+    private final class Containing extends GroupCursor {
         private final int[] entries = new int[runs.length];
         private final Probe probe;
 
         Containing(Probe probe) {
+            super(false);
             this.probe = probe;
             byte[] startBound = startBound(probe);
             Arrays.setAll(entries, at -> runs[at].below(startBound));

@@ -6,12 +6,13 @@ import java.nio.ByteBuffer;
  * The keys of an index for some parts of a table, each in a group with the numbers of its rows. It has a bucket.
  *
  * @param groups reaches to the end of the file, so that a key can be read in whole words
+ * @param firstRow the {@linkplain Numbering number} that its row 0 has in the table
  * @param guide the nodes that narrow a search in a sorted run, or null
  * @param shared the number of bytes with which all samples of the guide begin
  * @param links the link and the jump of each interval, or null
  */
-record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, ByteBuffer guide, int shared,
-        ByteBuffer links) {
+record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, long firstRow, ByteBuffer guide,
+        int shared, ByteBuffer links) {
     /** A length of this value is followed by the real one. */
     private static final int LONG_LENGTH = 255;
 
@@ -21,17 +22,13 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, Byte
             return rows - key;
         }
 
-        /** Compares the key, or only its beginning, with some bytes. */
-        int compare(byte[] bytes, boolean isPrefix) {
+        int compare(byte[] bytes) {
             int order = run.compare(key, keyLength(), 0, bytes);
-            if (order != 0) {
-                return order;
-            }
-            return isPrefix ? Math.min(keyLength() - bytes.length, 0) : keyLength() - bytes.length;
+            return order != 0 ? order : keyLength() - bytes.length;
         }
 
         int compare(Group other) {
-            return compare(other.keyBytes(), false);
+            return compare(other.keyBytes());
         }
 
         /** Tells whether an interval ends late enough for a probe. No point is the beginning of another one. */
@@ -70,7 +67,7 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, Byte
         int bucket = Part.scale(hash, buckets);
         for (int at = startOf(bucket); at < startOf(bucket + 1);) {
             Group group = groupAt(at);
-            if (group.compare(key, false) == 0) {
+            if (group.compare(key) == 0) {
                 return group;
             }
             at = group.end;
@@ -78,15 +75,10 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, Byte
         return null;
     }
 
-    /** Returns the first bucket of a sorted run whose key is above some bytes, or equal to them if that is allowed. */
-    int firstFrom(byte[] bytes, boolean isPrefix, boolean mayBeEqual) {
-        return mayBeEqual ? below(bytes) : bisect(0, buckets, bytes, isPrefix, 1);
-    }
-
     /** Returns the number of keys in a sorted run that are below some bytes. */
     int below(byte[] bytes) {
         if (guide == null) {
-            return bisect(0, buckets, bytes, false, 0);
+            return bisect(0, buckets, bytes);
         }
         long rank = rank(bytes);
         int low = 0;
@@ -111,7 +103,7 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, Byte
             for (int at = 0; at < 7; at++) {
                 guess += isBelow(wordAt(startOf(8 * low + at) + 2 + shared), rank);
             }
-            if (groupIn(guess - 1).compare(bytes, false) < 0 && groupIn(guess).compare(bytes, false) >= 0) {
+            if (groupIn(guess - 1).compare(bytes) < 0 && groupIn(guess).compare(bytes) >= 0) {
                 return guess;
             }
         }
@@ -120,7 +112,7 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, Byte
             high += step;
             step *= 2;
         }
-        return bisect(8 * low, (int) Math.min(8L * high + 7, buckets), bytes, false, 0);
+        return bisect(8 * low, (int) Math.min(8L * high + 7, buckets), bytes);
     }
 
     /** Returns 1 or 0, without a branch. It ignores the lowest bit, which only makes more ranks equal. */
@@ -168,11 +160,11 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, Byte
         return word;
     }
 
-    private int bisect(int from, int to, byte[] bytes, boolean isPrefix, int leastOrder) {
+    private int bisect(int from, int to, byte[] bytes) {
         int low = from;
         for (int high = to; low < high;) {
             int middle = low + high >>> 1;
-            if (groupIn(middle).compare(bytes, isPrefix) < leastOrder) {
+            if (groupIn(middle).compare(bytes) < 0) {
                 low = middle + 1;
             } else {
                 high = middle;

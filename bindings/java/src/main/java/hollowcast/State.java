@@ -32,6 +32,9 @@ public final class State {
     final Map<String, ByteBuffer> files;
     /** The unfilled fields that the program had named. */
     final List<String> readsUnfilled;
+    final Map<String, Tracking> trackings;
+    /** The values of {@link ConsumerBuilder#derive}. The map is only replaced before the consumer shows the state. */
+    volatile Map<Class<?>, Object> derived = Collections.emptyMap();
     private final List<String> unfilled;
     private final long version;
     private final Map<String, String> tags;
@@ -47,7 +50,8 @@ public final class State {
     private volatile boolean isRetired;
 
     State(List<Line> lines, Schema schema, Map<String, ByteBuffer> files, Map<String, String> tags,
-            Map<String, Table> tables, Map<String, Index> indexes, Map<String, IntervalIndex> intervals) {
+            Map<String, Table> tables, Map<String, Index> indexes, Map<String, IntervalIndex> intervals,
+            Map<String, Tracking> trackings) {
         Line view = lines.get(0);
         unfilled = unfilledIn(lines);
         readsUnfilled = find(lines, "reads-unfilled").map(line -> line.textsFrom(2)).orElse(List.of());
@@ -60,6 +64,7 @@ public final class State {
         this.tables = withViews(tables);
         this.indexes = withViews(indexes);
         this.intervals = withViews(intervals);
+        this.trackings = trackings;
     }
 
     /** Copies a map, and lets it create the views that it would otherwise keep from their first use on. */
@@ -193,6 +198,38 @@ public final class State {
         return index;
     }
 
+    /** Begins a search that combines the indexes of a type. */
+    public Search<Struct> search(String type) {
+        return new Search<>(this, table(type), () -> RecordReader.STRUCTS);
+    }
+
+    /** Like {@link #search(String)}, with objects as from {@link #table(Class)}. */
+    public <T> Search<T> search(Class<T> wanted) {
+        return search(typeName(wanted), wanted);
+    }
+
+    /** Like {@link #search(Class)}, for a type with another name. */
+    public <T> Search<T> search(String type, Class<T> wanted) {
+        Table table = table(type);
+        return new Search<>(this, table, readers(table.layout, wanted));
+    }
+
+    /**
+     * Returns the value that {@link ConsumerBuilder#derive} has computed for this version.
+     *
+     * @throws IllegalArgumentException if the builder derives no such class, or the value is yet to be computed
+     */
+    public <T> T derived(Class<T> type) {
+        Map<Class<?>, Object> values = derived;
+        if (!values.containsKey(type)) {
+            throw new IllegalArgumentException("version " + version + " has no derived " + type.getName()
+                    + "; pass that class to derive on the builder. Tests and earlier derivations cannot see its value");
+        }
+        @SuppressWarnings("unchecked") // Each value is stored under its class, which may be that of a primitive.
+        T value = (T) values.get(type);
+        return value;
+    }
+
     /** Returns an index of intervals. It throws {@link IllegalArgumentException} unless the builder has declared it. */
     public IntervalIndex intervalIndex(String name) {
         IntervalIndex index = intervals.get(name);
@@ -208,13 +245,32 @@ public final class State {
      * finds them. A type that only one state has is empty in the other. Of a partial type, the parts are compared.
      *
      * <p>After deltas, this takes time proportional to the changes. If the consumer has loaded a snapshot or rewritten
-     * the table between the two states, all records are compared.
+     * the table between the two states, all records are compared, unless none has changed.
+     *
+     * <p>It does not follow references; {@link #deepChangesSince} does.
      *
      * @param old any other state, or null, which a listener gets at first; all records are then added
      * @throws IllegalArgumentException if the type has no key, or neither state has it
      */
     public Changes<Struct> changesSince(State old, String type) {
         return new Changes<>(new Difference(old, this, type));
+    }
+
+    /**
+     * Like {@link #changesSince}, and also lists each record from which references lead to an added, removed or changed
+     * record. It counts as changed, although its own fields are equal. If the two states track different references, as
+     * after a change of the schema, all records count as changed.
+     *
+     * @throws IllegalArgumentException also if the builder of this state has no {@link ConsumerBuilder#trackReferences}
+     *     for the type
+     */
+    public Changes<Struct> deepChangesSince(State old, String type) {
+        Tracking tracking = trackings.get(type);
+        if (tracking == null) {
+            throw new IllegalArgumentException("the references of " + type + " are not tracked; call trackReferences(\""
+                    + type + "\") on the builder");
+        }
+        return new Changes<>(tracking.changes(old, this));
     }
 
     /** Returns the record to which a field refers, or null. The schema must declare the reference. */

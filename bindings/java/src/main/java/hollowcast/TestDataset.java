@@ -92,9 +92,7 @@ public final class TestDataset implements AutoCloseable {
     public TestDataset publish(String type, String key, String... records) {
         try {
             Path input = Files.write(Files.createDirectories(folder).resolve("records.jsonl"), List.of(records));
-            Path output = folder.resolve("publish.log");
-            var command = new ArrayList<>(List.of(Programs.hollowcast(), "publish", url(), input.toString(), "--type",
-                    type, "--key", key, "--state-dir", stateDirectory(),
+            var command = new ArrayList<>(List.of(input.toString(), "--type", type, "--key", key,
                     "--allow-shrink", "--allow-empty", "--allow-missing=*", "--new-type", "--widen"));
             boolean isDeclared = fitsExpectation(type, key);
             if (isDeclared) {
@@ -103,25 +101,24 @@ public final class TestDataset implements AutoCloseable {
                 command.add("--drop-type=" + type);
             }
             command.addAll(columnOptions(type, isDeclared, records));
-            Process publish = Launcher.start(new ProcessBuilder(command)
-                    .redirectErrorStream(true).redirectOutput(output.toFile()));
-            try {
-                if (publish.waitFor() != 0) {
-                    String said = new String(Files.readAllBytes(output), UTF_8);
-                    if (!said.contains("error: ")) {
-                        Launcher.check(command.get(0), publish, said);
-                    }
-                    throw new HollowcastException(Kind.INVALID, "cannot publish: " + said, null);
-                }
-                published.add(type);
-                hasDeclared |= isDeclared;
-            } finally {
-                publish.destroyForcibly();
-            }
+            runPublish(command);
+            published.add(type);
+            hasDeclared |= isDeclared;
         } catch (IOException cause) {
             throw new UncheckedIOException(cause);
-        } catch (InterruptedException interrupt) {
-            throw HollowcastException.interrupted(interrupt);
+        }
+        return refreshed();
+    }
+
+    /**
+     * Declares in a new version that a field holds the key of another type, as {@code --reference} does. Both types
+     * must be published. Objects and {@link #like} declare their references themselves.
+     */
+    public TestDataset reference(String type, String field, String target) {
+        try {
+            runPublish(List.of("--reference=" + type + "." + field + "=" + target));
+        } catch (IOException cause) {
+            throw new UncheckedIOException(cause);
         }
         return refreshed();
     }
@@ -147,6 +144,28 @@ public final class TestDataset implements AutoCloseable {
         producer.stateDirectory(Path.of(stateDirectory())).allowShrink().allowMissing("*").arguments("--new-type")
                 .build().runCycle(cycle -> objects.forEach(cycle::add));
         return refreshed();
+    }
+
+    private void runPublish(List<String> arguments) throws IOException {
+        Path output = Files.createDirectories(folder).resolve("publish.log");
+        var command = new ArrayList<>(List.of(Programs.hollowcast(), "publish", url()));
+        command.add("--state-dir=" + stateDirectory());
+        command.addAll(arguments);
+        Process publish = Launcher.start(new ProcessBuilder(command)
+                .redirectErrorStream(true).redirectOutput(output.toFile()));
+        try {
+            if (publish.waitFor() != 0) {
+                String said = new String(Files.readAllBytes(output), UTF_8);
+                if (!said.contains("error: ")) {
+                    Launcher.check(command.get(0), publish, said);
+                }
+                throw new HollowcastException(Kind.INVALID, "cannot publish: " + said, null);
+            }
+        } catch (InterruptedException interrupt) {
+            throw HollowcastException.interrupted(interrupt);
+        } finally {
+            publish.destroyForcibly();
+        }
     }
 
     private TestDataset refreshed() {

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A {@link Table} that returns objects of your own class; see {@link State#table(Class)}.
@@ -55,6 +56,12 @@ public final class TypedTable<T> implements Results<T> {
     @Override
     public Iterator<T> iterator() {
         return new MappedIterator<>(table.iterator(), readers.get());
+    }
+
+    /** Like {@link Table#stream}. */
+    @Override
+    public Stream<T> stream() {
+        return table.sized(iterator());
     }
 
     private Results<T> typed(Records records) {

@@ -47,7 +47,7 @@ class PackedTest extends Fixture {
     void theSampleHasItsInput() throws Exception {
         Table items = read(SAMPLE).table("Item");
         assertNotNull(items.parts[0].packed());
-        assertEquals(40, items.stream().count());
+        assertEquals(40, items.stream().toList().size());
         for (String line : Files.readAllLines(SAMPLE.resolve("records.jsonl"))) {
             var expected = (Map<?, ?>) Json.parse(line);
             Struct record = items.getMany((Long) expected.get("id")).get(0);

@@ -61,7 +61,7 @@ class PartTest extends Fixture {
                 Table table = state.table(type);
                 assertEquals(List.of(index, 4), List.of(table.part(), table.partCount()));
                 assertEquals(prices.size(), state.table("Whole").size());
-                assertEquals(table.size(), table.stream().count());
+                assertEquals(table.size(), table.stream().toList().size());
                 // The agent has chosen these records, so partOf agrees with it.
                 for (Struct record : table) {
                     assertEquals(index, table.partOf(4, keyOf.apply(record.getLong("id"))));

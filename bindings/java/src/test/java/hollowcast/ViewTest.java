@@ -37,7 +37,7 @@ class ViewTest extends Fixture {
             State state = consumer.state();
             assertEquals("sample.sh", state.tags().get("made by"));
             Table sales = state.table("Sale");
-            assertEquals(3, sales.stream().count());
+            assertEquals(3, sales.stream().toList().size());
             assertNull(sales.get(2));
 
             Struct unchanged = sales.get(1);
