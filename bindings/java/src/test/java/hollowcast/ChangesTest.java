@@ -52,6 +52,18 @@ class ChangesTest extends Fixture {
     }
 
     @Test
+    void equalFingerprintsSaveReadingOtherFiles() throws Exception {
+        Consumer consumer = dataset.publish("Row", "id", rows(100, id -> 0)).open();
+        State first = consumer.state();
+        dataset.publish("Row", "id", rows(100, id -> id % 2));
+        assertEquals(50, ids(consumer.state().changesSince(first, "Row")).size());
+        dataset.publish("Row", "id", rows(100, id -> 0));
+        State withOtherFiles = open(false, builder -> builder).state();
+        assertEquals(0, new Difference(first, withOtherFiles, "Row").candidates().stream().count());
+        assertEquals(0, new Difference(first, consumer.state(), "Row").candidates().stream().count());
+    }
+
+    @Test
     void partsAndOtherDatasetsAreComparedByContent() throws Exception {
         Files.write(folder.resolve("rows.jsonl"), List.of(rows(100, id -> id == 7 ? 1 : 0)));
         run("publish", "rows.jsonl", "--type", "Row", "--key", "id", "--parts", "2");
