@@ -167,7 +167,9 @@ def changes(trial: Trial) -> None:
     trial.run("rollback", "4")
     trial.check(6, ["Item"])
     struct.fields[1] = Field("n", "Text")
-    trial.publish([struct], {"Item": [r | {"n": "text"} for r in second]}, "--accept-break", "--hold-back")
+    # The libraries of the last release run this history too, and read a default where `more` is not filled.
+    third = [r | {"n": "text", "more": 7} for r in second]
+    trial.publish([struct], {"Item": third}, "--accept-break", "--hold-back")
     trial.run("unpin")
     trial.check(7, ["Item"])
     trial.check(6, ["Item"], "pin")
