@@ -62,10 +62,8 @@ impl Round<'_> {
         if let Err(error) = self.write_omissions(copied.omissions.as_ref(), held.is_none()).await {
             tracing::warn!(%error, "the list of omitted columns is not copied");
         }
-        if mirror.is_policy_due()
-            && let Err(error) = StoredPolicy::copy(&source.dataset, to, tail.entry.dataset).await
-        {
-            tracing::warn!(%error, "the retention policy is not copied");
+        if mirror.is_policy_due() {
+            StoredPolicy::copy(&source.dataset, to, tail.entry.dataset).await?;
         }
         if is_changed && !self.write_tail().await? {
             return Ok(None);

@@ -70,12 +70,16 @@ impl StoredPolicy {
     }
 
     /// Gives the mirror `to` the policy of its source, if that has one.
+    ///
+    /// A policy that cannot be read must not hold versions up. The mirror then keeps its earlier copy, or else awaits a
+    /// period, so that a promotion does not delete its history.
     pub(crate) async fn copy(from: &Dataset, to: &Dataset, id: DatasetId) -> Result<()> {
-        let Some(policy) = Self::read(from, id).await? else { return Ok(()) };
-        if Self::read(to, id).await.is_ok_and(|own| own == Some(policy)) {
-            return Ok(());
+        let own = Self::read(to, id).await.ok().flatten();
+        let unknown = own.unwrap_or(Self { awaits_period: true, ..Self::default() });
+        match Self::read(from, id).await.unwrap_or(Some(unknown)) {
+            Some(policy) if own != Some(policy) => policy.write(to, id).await,
+            _ => Ok(()),
         }
-        policy.write(to, id).await
     }
 }
 

@@ -163,6 +163,8 @@ fn the_remembered_period_is_shown_and_its_damage_fails_a_backup_semantics_14() {
     for (verb, rest) in [("verify", &[][..]), ("mirror", &[backup.to_str().unwrap()])] {
         sandbox.run(verb, rest).fails(7, &["retention/policy is damaged"]);
     }
+    let copy = std::fs::read_to_string(backup.join("retention/policy")).unwrap();
+    assert!(copy.contains(r#""awaits_period":true"#), "{copy}");
 }
 
 #[test]
