@@ -62,6 +62,17 @@ fn passing_failures_of_credential_services_are_retried() {
 }
 
 #[test]
+fn s3_express_refuses_the_setting_for_fips() {
+    let sandbox = Sandbox::new();
+    let mut command = sandbox.program();
+    // The invalid option would stop the program before any request, too.
+    command.args(["versions", "s3://acme--use1-az4--x-s3/d", "--store-option=checksum_algorithm=x"]);
+    command.envs([("AWS_USE_FIPS_ENDPOINT", "true"), ("AWS_REGION", "us-east-1")]);
+    command.envs([("AWS_ACCESS_KEY_ID", "a"), ("AWS_SECRET_ACCESS_KEY", "s")]);
+    RunResult::from(command.run_to_end()).fails(3, &["AWS_USE_FIPS_ENDPOINT is set", "S3 Express"]);
+}
+
+#[test]
 fn a_report_is_deleted_by_a_request_of_its_own() {
     // The server refuses the requests for several objects.
     for url in ["s3://b/d", "az://b/d"] {

@@ -125,7 +125,7 @@ fn connect(
         }
         Some(endpoint) => builder.with_endpoint(endpoint),
         None if is_express => {
-            hosts::warn_of_variants(&profile);
+            hosts::ensure_plain_host_is_allowed(&profile)?;
             builder.with_s3_express(true)
         }
         None => at_amazon(builder, name, settings, &profile)?,

@@ -87,11 +87,10 @@ fn dual_stack(profile: &Profile) -> Option<Setting> {
     settings.into_iter().flatten().find(Setting::is_true)
 }
 
-/// Warns of the settings for FIPS and IPv6, because S3 Express always uses its plain host.
-pub(super) fn warn_of_variants(profile: &Profile) {
-    for setting in [fips(profile), dual_stack(profile)].into_iter().flatten() {
-        tracing::warn!("{} is ignored: S3 Express is reached at its usual host", setting.origin);
-    }
+/// Refuses the setting for FIPS, because S3 Express is always reached at its plain host.
+pub(super) fn ensure_plain_host_is_allowed(profile: &Profile) -> Result<(), LoginError> {
+    let problem = "is set, but S3 Express is reached without FIPS; unset it, or use a general purpose bucket";
+    fips(profile).map_or(Ok(()), |fips| Err(fips.error(problem)))
 }
 
 /// Whether `bucket` has the name of a directory bucket of S3 Express One Zone.
