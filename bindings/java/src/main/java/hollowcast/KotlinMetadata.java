@@ -30,9 +30,8 @@ final class KotlinMetadata {
                 return metadata == null ? Map.of() : parse((String[]) Annotations.valueOf(metadata, "d1"),
                         (String[]) Annotations.valueOf(metadata, "d2"));
             } catch (RuntimeException unknownFormat) {
-                Warnings.log("cannot read the Kotlin metadata of " + type.getName() + " (" + unknownFormat
-                        + "); check yourself that it has no durations, unsigned numbers or defaults");
-                return Map.of();
+                throw new IllegalArgumentException("cannot read the Kotlin metadata of " + type.getName()
+                        + ", so its types are unknown; upgrade Hollowcast, or use a Java record", unknownFormat);
             }
         }
     };

@@ -135,8 +135,9 @@ class KotlinTest extends Fixture {
     }
 
     @Test
-    void unknownMetadataOnlyWarns() {
-        assertEquals(new Later(1), movies().open().state().table("Movie", Later.class).get(1));
-        contains("cannot read the Kotlin metadata of " + Later.class.getName(), warnings);
+    void unknownMetadataIsRefused() {
+        State state = movies().open().state();
+        rejects("cannot read the Kotlin metadata of " + Later.class.getName(),
+                () -> state.table("Movie", Later.class).get(1));
     }
 }
