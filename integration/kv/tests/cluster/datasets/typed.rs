@@ -53,7 +53,7 @@ async fn a_schema_is_inferred_and_extended_from_files() -> Result<()> {
     cluster.run(&["namespace", "update", "sales", "--like", &new]).await?;
     let wide = folder.file("wide.csv", "shop,day,Units sold\nBonn,3,0.5\n")?;
     let refusal = cluster.refusal(&["namespace", "update", "sales", "--like", &wide]).await?;
-    assert_has(refusal, "correct the file, or create another namespace with --column Units sold=Float64");
+    assert_has(refusal, "correct the file, or create another namespace with --column 'Units sold'=Float64");
     assert_has(cluster.run(&["namespace", "schema", "sales"]).await?, "unitsSold");
     cluster.run(&["load", &old, &new, "-n", "sales"]).await?;
     let sales = cluster.contents("sales").await?;
