@@ -40,7 +40,12 @@ pub(super) struct Decoder<'s> {
 }
 
 impl<'s> Decoder<'s> {
-    pub(super) fn new(setup: &'s Setup, runtime: Handle) -> Self {
+    /// A decoder that `follows` a version does not see the earlier messages.
+    pub(super) fn new(setup: &'s Setup, runtime: Handle, follows: bool) -> Self {
+        let renaming = |type_name| {
+            let renaming = setup.fill.renaming(type_name);
+            if follows { renaming.after_unseen_messages() } else { renaming }
+        };
         let given =
             |topic| if setup.envelope == Envelope::Debezium { given_kind(topic) } else { Kind::Unknown };
         Self {
@@ -49,7 +54,7 @@ impl<'s> Decoder<'s> {
             writers: WriterCheck::new(setup),
             parser: JsonParser::default(),
             given: setup.topics.iter().map(given).collect(),
-            renamings: setup.topics.iter().map(|topic| setup.fill.renaming(&topic.type_name)).collect(),
+            renamings: setup.topics.iter().map(|topic| renaming(&topic.type_name)).collect(),
             envelopes: vec![None; setup.topics.len()],
         }
     }

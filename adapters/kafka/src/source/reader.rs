@@ -105,7 +105,7 @@ impl<'s> Reader<'s> {
         Ok(Self {
             setup,
             consumer: setup.cluster.read_from(&position)?,
-            decoder: Decoder::new(setup, runtime),
+            decoder: Decoder::new(setup, runtime, follows),
             retention,
             position,
             goal: ends.clone(),

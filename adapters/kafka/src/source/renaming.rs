@@ -106,6 +106,11 @@ struct RenamedKind {
 }
 
 impl Renaming<'_> {
+    /// Assumes that any message until now may have had both columns, so that an earlier switch causes a replay.
+    pub(super) fn after_unseen_messages(self) -> Self {
+        Self { last_with_both: Some(Moment::now()), ..self }
+    }
+
     pub(super) fn apply(&mut self, message: &mut Message, parser: &mut JsonParser) {
         if !self.reaches("") {
             return;

@@ -5,6 +5,7 @@
 //! removed the message with which the field switched, so the tags keep its place.
 
 use std::collections::BTreeMap;
+use std::time::UNIX_EPOCH;
 
 use hollowcast::internal::format::Tags;
 use serde::{Deserialize, Serialize};
@@ -26,6 +27,11 @@ pub(super) struct Switches(BTreeMap<String, BTreeMap<String, BTreeMap<String, Mo
 impl Moment {
     pub(super) fn of(message: &Message) -> Self {
         Self(message.timestamp_ms, message.partition, message.offset)
+    }
+
+    /// The present time, in no partition.
+    pub(super) fn now() -> Self {
+        Self(UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as i64, -1, 0)
     }
 
     /// Only the times tell the order across partitions.
