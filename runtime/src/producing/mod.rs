@@ -13,6 +13,6 @@ mod rights;
 pub use metrics::ProducerMetrics;
 pub use outage::Outage;
 pub use readiness::Readiness;
-pub use report::{described, kept};
+pub use report::{described, kept, log_refusal};
 pub use retention::RetentionConfiguration;
 pub(crate) use rights::StoreRights;

@@ -18,6 +18,11 @@ pub fn described(outcome: &CycleOutcome) -> String {
     }
 }
 
+/// Logs a refusal with all its findings on one line, because collectors of logs and their alerts go by lines.
+pub fn log_refusal(text: &str) {
+    tracing::error!("refused: {}", text.replace(":\n  ", ": ").replace("\n  ", "; "));
+}
+
 /// Says what consumers have after a refusal.
 #[must_use]
 pub fn kept(newest: Version) -> String {

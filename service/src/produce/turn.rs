@@ -10,7 +10,7 @@ use hollowcast::producer::{Producer, Standby};
 use hollowcast::{Error, ErrorKind};
 use hollowcast_runtime::log::log_message;
 use hollowcast_runtime::producing::condition::Condition;
-use hollowcast_runtime::producing::{Readiness, described, kept};
+use hollowcast_runtime::producing::{Readiness, described, kept, log_refusal};
 use tokio::time::sleep;
 
 use super::ending::Shutdown;
@@ -91,7 +91,7 @@ impl<'s> Turn<'s> {
                     let kept = kept(self.producer.version());
                     let message = error.message() + format!("; {kept} until the source changes");
                     with_version(self.producer.version().0, || {
-                        log_message(&message, |text| tracing::error!("refused: {text}"));
+                        log_message(&message, log_refusal);
                     });
                     // Such an attempt may not read the log, and a frequent source leaves `watch` no time for that.
                     tokio::select! {

@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep_until};
 use super::copies::{Copies, Occasion};
 use super::refusal::{self, Refusal};
 use super::{Batch, ChangeSource, CopyAgain, Description, Feed, FullCopy, pace};
-use crate::producing::{Outage, described, kept, retention};
+use crate::producing::{Outage, described, kept, log_refusal, retention};
 
 /// The time after which an idle feed reads the log, which tells whether another producer has taken over.
 const CONFIRMATION: Duration = Duration::from_secs(15);
@@ -230,7 +230,7 @@ impl<'f, S: ChangeSource> Session<'f, S> {
             self.producer.record_refusal(self.feed.message.clone(), vec![reason.clone()]).await;
         }
         with_version(self.producer.version().0, || {
-            tracing::error!("refused: {reason}; {} until the source changes", kept(self.producer.version()));
+            log_refusal(&format!("{reason}; {} until the source changes", kept(self.producer.version())));
         });
         Ok(refusal)
     }
