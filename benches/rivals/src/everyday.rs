@@ -1,4 +1,5 @@
-//! Runs the programs of the folder `everyday`, which read real records by text keys in five languages.
+//! Runs the programs of the folder `everyday`, which read real records by text keys in five languages, and
+//! those of the folder `models`.
 
 use std::fs;
 use std::path::{Path, absolute};
@@ -9,6 +10,7 @@ use anyhow::{Context, Result, ensure};
 use crate::programs::Tools;
 
 const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/everyday");
+const MODELS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/models/run.sh");
 const AIRPORTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../cli/airports/01.csv.zst");
 
 /// Returns the table.
@@ -56,15 +58,26 @@ pub(crate) fn measure(tools: &Tools, rounds: u32) -> Result<String> {
 
 /// Returns the table for the read of a vector of floats.
 pub(crate) fn measure_vectors(tools: &Tools, rounds: u32) -> Result<String> {
-    let servers = absolute(tools.servers.as_ref().context("vectors needs --servers")?)?;
-    let extension = absolute(tools.extension.as_ref().context("vectors needs --extension")?)?;
     let folder = tempfile::tempdir()?;
-    run(Command::new(Path::new(SOURCES).join("vectors.sh"))
-        .arg(folder.path())
+    run(script(&Path::new(SOURCES).join("vectors.sh"), tools, rounds)?.arg(folder.path()))
+}
+
+/// Returns the table for paths, deep changes and searches.
+pub(crate) fn measure_models(tools: &Tools, rounds: u32) -> Result<String> {
+    run(&mut script(Path::new(MODELS), tools, rounds)?)
+}
+
+/// Prepares a script that prints a whole table.
+fn script(path: &Path, tools: &Tools, rounds: u32) -> Result<Command> {
+    let servers = tools.servers.as_ref().context("this part needs --servers")?;
+    let extension = tools.extension.as_ref().context("this part needs --extension")?;
+    let mut command = Command::new(path);
+    command
         .env("ROUNDS", rounds.to_string())
         .env("HOLLOWCAST_PROGRAM", absolute(tools.program()?)?)
-        .env("HOLLOWCAST_EXTENSION", extension)
-        .env("HOLLOWCAST_SERVERS", servers))
+        .env("HOLLOWCAST_EXTENSION", absolute(extension)?)
+        .env("HOLLOWCAST_SERVERS", absolute(servers)?);
+    Ok(command)
 }
 
 fn python(script: &str) -> Command {
