@@ -163,6 +163,10 @@ suite_readers() {
     step "readers for Go, Java and Node.js" integration/readers/run.sh
     step "build of the objects in Rust" cargo build --locked --workspace --example objects
     step "objects across Rust, Go, Java and Python" integration/corpus/objects/run.sh "$target/debug"
+    step "build of the probe for references" cargo build --locked --workspace --example references-probe
+    local options=("$target/debug" --seeds "${SEEDS:-10}")
+    if is_short; then options+=(--short); fi
+    step "paths, deep changes and searches in all languages" python3 -B integration/corpus/references.py "${options[@]}"
     step "build of the probe for names" cargo build --locked --workspace --example names-probe
     step "names of fields in all languages" python3 -B integration/names/table.py "$target/debug"
     if is_short; then return; fi
@@ -325,7 +329,7 @@ planted_bugs_apply() {
 scripts_pass_their_linters() {
     local -x MYPYPATH=""
     "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,python-tool,rustc-for-tests,setup,spark,test-one,trials,version}.sh scripts/dist/*.sh fuzz/*.sh benches/run.sh \
-        tests/released/*.sh integration/last-release/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/java/*.sh integration/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production,readers,small-disk}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh integration/last-release/*.sh benches/rivals/everyday/{vectors,*/run}.sh benches/rivals/{java,models}/*.sh integration/corpus/{.,accessors,objects,objects/*,probes}/*.sh integration/{cluster,frameworks,portable,production,readers,small-disk}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
@@ -335,6 +339,7 @@ scripts_pass_their_linters() {
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py integration/corpus/objects/python/*.py integration/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/columns/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/names/*.py || return
+    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/corpus/probes/*.py benches/rivals/models/*.py || return
     "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/{hosts,rivals,rivals/everyday}/*.py integration/{files,large-fleet,logins,manual,many-datasets,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} integration/kafka/tests/source/protobuf/oracle.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent --ignore-missing-imports --allow-subclassing-any benches/rivals/everyday/python || return

@@ -47,7 +47,7 @@ node_reader() {
     corpus node bindings/node/test/corpus.mjs
     corpus --packed node bindings/node/test/corpus.mjs
     integration/corpus/accessors/run.sh ts
-    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages integration/settings integration/columns integration/names benches/rivals/everyday
+    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages integration/settings integration/columns integration/names integration/corpus/probes benches/rivals/everyday
 }
 
 python_reader() {
