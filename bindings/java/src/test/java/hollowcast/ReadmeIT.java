@@ -3,11 +3,12 @@ package hollowcast;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Runs the programs of the README and the reference outside the repository, against the packaged jars. */
+/** Runs the programs of the README and the manual outside the repository, against the packaged jars. */
 class ReadmeIT extends Fixture {
     @Test
     void theProgramIsInThePath() throws Exception {
@@ -44,6 +45,14 @@ class ReadmeIT extends Fixture {
     void aScanIsFiltered() throws Exception {
         contains("\nKettle costs 35.0\n1 teapot\n",
                 outputOf(programInTheReference("Expensive"), "java -cp \"$JARS.jar\" Shop.java"));
+    }
+
+    @Test
+    void theObjectModelPrintsWhatItsCommentsSay() throws Exception {
+        String program = codeIn("../../docs/object-models.md", "java").get(0);
+        var lines = Pattern.compile("(?<=; // ).*").matcher(program).results().map(MatchResult::group).toList();
+        contains("\n" + lines.get(0) + "\n" + lines.get(1) + "\n",
+                outputOf(program, "java -cp \"$JARS.jar\" Shop.java"));
     }
 
     private static String programInTheReference(String name) throws Exception {
