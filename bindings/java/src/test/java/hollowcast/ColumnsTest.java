@@ -235,7 +235,7 @@ class ColumnsTest extends Fixture {
         ByteBuffer file = ByteBuffer.allocate(shard.file().capacity()).order(ByteOrder.LITTLE_ENDIAN)
                 .put(0, shard.file(), 0, shard.file().capacity());
         var columns = new Columns(table.layout, file.capacity(), HeapShare.OF_PROCESS);
-        var section = new PackedRows(file, shard.first(), shard.count(), shard.packed().shape, 1, columns);
+        var section = new PackedRows(file, shard.first(), shard.count(), shard.packed().shape, 1, columns, null);
         // The word before a shared text has its length.
         int text = new String(file.array(), ISO_8859_1).indexOf("c2\0\0\0\0\0\0");
         file.putInt(text - Integer.BYTES, Integer.MAX_VALUE);

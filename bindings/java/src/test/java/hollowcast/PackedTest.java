@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -120,13 +121,59 @@ class PackedTest extends Fixture {
             ByteBuffer file = bytesOf(path);
             ByteBuffer plain = bytesOf(Path.of(path.toString().replaceFirst("packed$", "rows")));
             int shape = file.getInt(24);
-            var section = new PackedRows(file, 8, file.getInt(20), shape, 1, null);
+            var section = new PackedRows(file, 8, file.getInt(20), shape, 1, null, null);
             for (int row = 0; row < file.getInt(20); row++) {
                 Struct found = new Unpacker(section, section.positionOf(row), null)
                         .record(new Layout("Row", null));
                 assertSameWords(plain, 40 + row * Struct.bytesOf(shape), found.file, 0, shape);
             }
         }
+    }
+
+    /** The rows have one header, of which the table of the field sees only the first three bits. */
+    @Test
+    void aHeaderIsRememberedOnlyIfItsCellHasAllOfIt() {
+        long text = (long) PackedCursor.TEXT << 29;
+        // Any count of 16 bits follows a tag of 1, and a tag of 0 stands for a count of 5.
+        PackedRows section = sectionWith(new long[] {text | 5, 1, text, 1 | 16 << 8}, 8 << 1 | 1, 16 << 1 | 1, 0);
+        for (int pass = 0; pass < 2; pass++) {
+            assertHeader(section, 0, text | 8, 17 + 2 * 8);
+            assertHeader(section, 64, text | 16, 17 + 2 * 16);
+            assertHeader(section, 128, text | 5, 1 + 2 * 5);
+        }
+        assertEquals(1, Arrays.stream(section.fields[1].knownHeaders()).filter(entry -> entry != 0).count());
+    }
+
+    @Test
+    void aHeaderIsRememberedOnlyIfItsNumbersFitACell() {
+        long text = (long) PackedCursor.TEXT << 29;
+        long shared = (long) PackedCursor.SHARED << 29;
+        // Each has a header, the bits that it passes, and whether it is remembered.
+        for (long[] one : new long[][] {
+            {0, 0, 1}, {text | 1023, 2046, 1}, {text | 1024, 2048, 0}, {shared | (1 << 18) - 1, 0, 1},
+            {shared | 1 << 18, 0, 0}, {(long) PackedCursor.STRUCT << 29 | 1L << 32, 0, 0},
+        }) {
+            PackedRows section = sectionWith(new long[] {one[0], 0}, 0);
+            assertHeader(section, 0, one[0], one[1]);
+            assertHeader(section, 0, one[0], one[1]);
+            assertEquals(one[2] == 1, section.fields[1].knownHeaders()[0] != 0);
+        }
+    }
+
+    /** Returns a section without slots. Its one pointer has tokens of two bits, and a header that repeats some bins. */
+    private static PackedRows sectionWith(long[] bins, long... rows) {
+        LongStream code = IntStream.range(0, 16).mapToLong(at -> bins[at % bins.length]);
+        long[] words = Stream.of(LongStream.of(4L << 32, 1, 1 << 16, 36 | 4L << 32, rows.length),
+                LongStream.of(1L << 32, 0), LongStream.of(new long[16]), LongStream.of(0, 2L << 32), code,
+                LongStream.of(new long[4]), LongStream.of(rows), LongStream.of(0, 0))
+                .flatMapToLong(area -> area).toArray();
+        return new PackedRows(bufferOf(words), 0, 0, 1 << 16, 1, null, null);
+    }
+
+    private static void assertHeader(PackedRows section, long start, long header, long bits) {
+        var cursor = new PackedCursor(section, start);
+        assertEquals(header, cursor.header(section.fields[1]));
+        assertEquals(start + bits, cursor.bit);
     }
 
     @Test
