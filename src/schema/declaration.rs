@@ -186,6 +186,13 @@ pub trait MemberInternals: Sized {
     #[must_use]
     fn ordinals(members: &[Self]) -> usize;
 
+    /// Exchanges the ordinals of the pointers among the `members` of a new struct, so that its texts and data
+    /// are stored before its lists and structs. A packed row is read from its start, and only those two are
+    /// skipped in one step.
+    ///
+    /// The members keep their code order, in which fields are printed.
+    fn store_texts_first(members: &mut [Self]);
+
     /// Sets the name in files and output.
     fn set_original_name(&mut self, original: &str);
 }
@@ -197,6 +204,23 @@ impl MemberInternals for MemberDeclaration {
             Self::Group { members, .. } | Self::Union { members } => Self::ordinals(members),
         };
         members.iter().map(of_member).sum()
+    }
+
+    fn store_texts_first(members: &mut [Self]) {
+        let (mut ordinals, mut texts, mut subtrees) = (Vec::new(), Vec::new(), Vec::new());
+        for member in members {
+            let Self::Field { ordinal, value_type, .. } = member else { continue };
+            let pointers = match value_type {
+                Type::Text | Type::Data => &mut texts,
+                Type::List(_) | Type::Struct(_) => &mut subtrees,
+                _ => continue,
+            };
+            ordinals.push(*ordinal);
+            pointers.push(ordinal);
+        }
+        for (ordinal, number) in texts.into_iter().chain(subtrees).zip(ordinals) {
+            *ordinal = number;
+        }
     }
 
     fn set_original_name(&mut self, original: &str) {

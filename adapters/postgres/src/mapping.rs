@@ -225,7 +225,7 @@ impl<'t> MappedTable<'t> {
         gone: &[Gone],
         declaration: &mut SchemaDeclaration,
     ) {
-        let key = &self.key;
+        let (key, is_new) = (&self.key, members.is_empty());
         let present = self.fields.iter().map(|field| (&field.name, &field.kind.stored));
         let columns: Vec<_> = present.chain(gone.iter().map(|gone| (&gone.column, &gone.stored))).collect();
         let mut taken: HashSet<_> = columns.iter().map(|(column, _)| (*column).clone()).collect();
@@ -245,6 +245,9 @@ impl<'t> MappedTable<'t> {
             };
             member.set_original_name(column);
             members.push(member);
+        }
+        if is_new {
+            MemberDeclaration::store_texts_first(&mut members);
         }
         let field_of = |column: &String| members.iter().map(names).find(|(_, shown)| shown == column);
         let key: Vec<_> = key.iter().filter_map(field_of).map(|(name, _)| name).collect();

@@ -343,3 +343,58 @@ fn a_default_of_the_schema_or_a_member_of_a_union_may_be_left_out_without_a_note
         Sandbox::new().publish("tiles.json", tiles, &["--schema", &compiled_schema("tiles")]).succeeds();
     assert!(!result.stderr.contains("is missing"), "{result:?}");
 }
+
+/// Its texts follow a list, a struct and a map, also within the struct.
+const BROWSER: &str = concat!(
+    r#"{"id":1,"tags":["a","b"],"year":1994,"maker":{"sites":["x"],"city":"Oslo"},"#,
+    r#""limits":{"tabs":"9"},"name":"Opera","since":"2026-03-04"}"#,
+    "\n"
+);
+
+/// Publishes [`BROWSER`] with an inferred schema, and returns the text of that schema.
+fn infer_browser(sandbox: &Sandbox) -> String {
+    let file = format!("Browser={}", sandbox.file("browsers.jsonl", BROWSER).display());
+    sandbox.run("publish", &[&file, "--key=id", "--column=since=date", "--column=limits=map"]).succeeds();
+    sandbox.run("schema", &[]).succeeds().stdout
+}
+
+#[test]
+fn an_inferred_type_stores_its_texts_first_and_prints_the_order_of_its_source() {
+    let sandbox = Sandbox::new();
+    let schema = infer_browser(&sandbox);
+    let mut rest = schema.as_str();
+    for line in [
+        "tags @5 :List(Text);",
+        "value @3 :Int64;",
+        "maker @6 :Maker;",
+        "limits @7 :List(Limits) $logical(\"map\");",
+        "name @1 :Text;",
+        "since @4 :Text $logical(\"date\");",
+        "sites @1 :List(Text);",
+        "city @0 :Text;",
+    ] {
+        rest = rest.split_once(line).unwrap_or_else(|| panic!("{line} is not next in {schema}")).1;
+    }
+    assert_eq!(sandbox.run("export", &[]).succeeds().stdout, BROWSER);
+    assert_eq!(sandbox.run("get", &["1"]).succeeds().stdout, BROWSER);
+    let table = sandbox.run("export", &["--format=csv"]).succeeds().stdout;
+    assert_eq!(table.lines().next(), Some("id,tags,year,maker,limits,name,since"));
+
+    let copy = Sandbox::new();
+    copy.run("publish", &["--from", sandbox.dataset().to_str().unwrap()]).succeeds();
+    assert_eq!(copy.run("schema", &[]).succeeds().stdout, schema);
+}
+
+#[test]
+#[cfg(feature = "schema-compiler")]
+fn the_text_of_an_inferred_schema_compiles_to_the_same_layout() {
+    let (inferred, written) = (Sandbox::new(), Sandbox::new());
+    let schema = infer_browser(&inferred);
+    let file = format!("Browser={}", written.file("browsers.jsonl", BROWSER).display());
+    let option = format!("--schema={}", written.file("printed.capnp", &schema).display());
+    for sandbox in [&written, &inferred] {
+        sandbox.run("publish", &[&file, &option]).succeeds();
+        assert_eq!(sandbox.run("schema", &[]).succeeds().stdout, schema);
+        assert_eq!(sandbox.run("export", &[]).succeeds().stdout, BROWSER);
+    }
+}

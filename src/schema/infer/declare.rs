@@ -109,7 +109,7 @@ impl<'a> Declarer<'a> {
         self.column.check_members(object)?;
         let scope = self.declaration.structs[structure].name.clone();
         let mut ordinal = next_ordinal(&self.declaration.structs[structure].members);
-        let mut added = Vec::new();
+        let (mut added, mut members, mut labels) = (Vec::new(), Vec::new(), Vec::new());
         let names = field_names(&self.declaration.structs[structure].members, object);
         for (member, name) in object.members().iter().zip(names) {
             self.column.path.push(member.name.clone());
@@ -118,13 +118,6 @@ impl<'a> Declarer<'a> {
             }
             if let Some((value_type, label)) = self.declare_value(&scope, &name, &member.shape)? {
                 let is_optional = is_number_or_bool(&value_type) && !self.key.contains(&self.column.path);
-                match label {
-                    Some(label) if is_optional => {
-                        self.labels.set(&format!("{scope}.{name}"), ordinal + 1, label);
-                    }
-                    Some(label) => self.labels.set(&scope, ordinal, label),
-                    None => {}
-                }
                 let mut declared = if is_optional {
                     MemberDeclaration::optional(&name, ordinal, value_type)
                 } else {
@@ -132,13 +125,27 @@ impl<'a> Declarer<'a> {
                 };
                 declared.set_original_name(&member.name);
                 ordinal += if is_optional { 2 } else { 1 };
-                self.declaration.structs[structure].members.push(declared);
+                members.push(declared);
+                labels.push(label);
                 added.push(self.column.name());
             } else {
                 self.waiting_columns.push(self.column.name());
             }
             self.column.path.pop();
         }
+        if self.declaration.structs[structure].members.is_empty() {
+            MemberDeclaration::store_texts_first(&mut members);
+        }
+        for (member, label) in members.iter().zip(labels) {
+            let (Some(label), ordinal) = (label, member.first_ordinal()) else { continue };
+            match member {
+                MemberDeclaration::Group { name, .. } => {
+                    self.labels.set(&format!("{scope}.{name}"), ordinal + 1, label);
+                }
+                _ => self.labels.set(&scope, ordinal, label),
+            }
+        }
+        self.declaration.structs[structure].members.extend(members);
         Ok(added)
     }
 

@@ -18,6 +18,9 @@
 //! Numbers and bools outside of the key become optional groups, `elevation :group { union { none @0 :Void; value @1 :Float64; } }`, so a
 //! value may be missing later. [`field_name`] turns column names into valid field names; `$name` keeps the original one.
 //!
+//! The fields of a new struct have the order of the columns, but its texts get lower ordinals than its lists and
+//! structs, so that a reader of packed rows reaches them sooner.
+//!
 //! The files of an existing type must match its fields, and new columns become new fields (keeps the inferring half of semantics 4). Columns
 //! that the files lack are reported (keeps semantics 9). [`conform`] compares files with a schema that must not change.
 

@@ -185,6 +185,18 @@ fn integers_have_64_bits() {
 }
 
 #[test]
+fn texts_get_the_first_pointers_of_a_new_struct() {
+    let inner = object(&[("marks", List(vec![Bool])), ("by", Text)]);
+    let row =
+        [("tags", List(vec![Text])), ("year", Integer(1)), ("review", inner), ("id", Text), ("title", Text)];
+    assert_eq!(
+        inferred(&[&row], &["id"]),
+        "Movie[id]{tags@4:List(Text) year@1?Int64 review@5:Movie.Review id@0:Text title@3:Text} \
+         Movie.Review{marks@1:List(Bool) by@0:Text}"
+    );
+}
+
+#[test]
 fn objects_in_nested_lists_become_structs() {
     let inner = object(&[("score", Float), ("tag", Text)]);
     let row = [
@@ -202,7 +214,7 @@ fn objects_in_nested_lists_become_structs() {
 fn structs_have_the_members_of_all_objects_in_order_of_appearance() {
     let rows: [&[_]; 2] =
         [&[("o", object(&[("b", Text)]))], &[("o", object(&[("a", Text), ("b", Text)])), ("z", Text)]];
-    assert_eq!(inferred(&rows, &[]), "Movie[]{o@0:Movie.O z@1:Text} Movie.O{b@0:Text a@1:Text}");
+    assert_eq!(inferred(&rows, &[]), "Movie[]{o@1:Movie.O z@0:Text} Movie.O{b@0:Text a@1:Text}");
 }
 
 #[test]

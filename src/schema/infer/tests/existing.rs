@@ -44,6 +44,20 @@ fn new_columns_get_new_ordinals() {
     assert!(message.contains("field Title: the dataset spells this column `title`"), "{message}");
 }
 
+#[test]
+fn an_existing_type_keeps_its_texts_behind_its_lists() {
+    let mut declaration = SchemaDeclaration::default();
+    let tags = field("tags", 0, DeclaredType::List(Box::new(DeclaredType::Text)));
+    declaration.add_type("Movie", &[], vec![tags, field("title", 1, DeclaredType::Text)]);
+    let schema = Schema::from_declaration(&declaration).unwrap();
+    let row = [("tags", List(vec![Text])), ("title", Text), ("cast", List(vec![Text])), ("note", Text)];
+    let inference = infer_type("Movie", &records(&[&row]), &[], Some(&schema)).unwrap();
+    assert_eq!(
+        print(&inference.schema),
+        "Movie[]{tags@0:List(Text) title@1:Text cast@2:List(Text) note@3:Text}"
+    );
+}
+
 /// A struct that several fields use gets the new members of all of them.
 #[test]
 fn new_members_of_a_shared_struct_are_merged() {
