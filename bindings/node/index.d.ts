@@ -87,7 +87,11 @@ export interface Shape<R = Fields, K = Key> {
 export interface IndexDefinition<R = Fields> {
   readonly name: string;
   readonly type: string | Shape<R, unknown>;
-  /** Dotted names, also through lists. A record has a key for each element of a list. */
+  /**
+   * Dotted names, also through lists. A record has a key for each element of a list. In a hash or sorted index, all
+   * names can follow the same references, as in `"source.maintainer.name"`. `"summary:words"` gives a key for each word
+   * of a text, for {@link Search.words}.
+   */
   readonly fields: readonly string[];
   /**
    * `"unique"` refuses versions with duplicates, and `"sorted"` also finds ranges and prefixes. Default: `"hash"`.
@@ -102,7 +106,14 @@ export interface IndexDefinition<R = Fields> {
   readonly ignoreCase?: boolean;
 }
 
-export interface Options {
+/** A type whose references are tracked, perhaps without some of them, such as `"Package.depends"`. */
+export type TrackedType =
+  | string
+  | Shape<unknown, unknown>
+  | { readonly type: string | Shape<unknown, unknown>; readonly except?: readonly string[] };
+
+/** The options of {@link open}. `D` is the result of {@link derive}. */
+export interface Options<D = unknown> {
   /**
    * Joins the fleet under the name of the program, which all its instances share. A member reports its version and its
    * trouble, and rollouts count it. If its process dies twice within a minute of showing a version, it starts with the
@@ -128,6 +139,8 @@ export interface Options {
    */
   part?: { readonly index: number; readonly count: number; readonly types: readonly string[] };
   indexes?: readonly IndexDefinition<unknown>[];
+  /** The types for {@link State.deepChangesSince}. */
+  trackReferences?: TrackedType | readonly TrackedType[];
   /** Refuses versions that do not have these shapes, and names the field. */
   require?: readonly Shape<unknown, unknown>[];
   /**
@@ -137,6 +150,13 @@ export interface Options {
    * `previous` is undefined at the start and on the way to an older version. The test must not wait for its consumer.
    */
   accept?: (next: State, previous: State | undefined) => unknown;
+  /**
+   * Computes {@link State.derived} before each switch, also to an older version. `value` and `previous` are undefined
+   * at the start. Do not change `value`, because the old state still has it.
+   *
+   * It runs after {@link accept}, can be async, and must not wait for its consumer. An error refuses the version.
+   */
+  derive?(value: D | undefined, next: State<undefined>, previous: State<D> | undefined): D | PromiseLike<D>;
   /** Starts at this version and stays there, as after {@link Consumer.pin}. */
   version?: number;
   /** The milliseconds between two looks at the store. Default: 10,000. */
@@ -187,7 +207,7 @@ export interface StateOptions {
  * Resolves as soon as there is a state: the current version, or the one that the host served last if the store does not
  * answer soon.
  */
-export function open(url: string | URL, options?: Options): Promise<Consumer>;
+export function open<D = unknown>(url: string | URL, options?: Options<D>): Promise<Consumer<D>>;
 
 /**
  * As `JSON.stringify`, but spells values as `hollowcast export` does: a bigint as a number with all its digits, bytes in
@@ -208,18 +228,18 @@ export interface MetricFamily {
   samples: { name: string; labels: Record<string, string>; value: number }[];
 }
 
-export interface ConsumerEvents {
+export interface ConsumerEvents<D = unknown> {
   /** The consumer has moved to another version. {@link State.changesSince} tells what has changed. */
-  change: [state: State, previous: State];
+  change: [state: State<D>, previous: State<D>];
   /** A refresh has failed. The consumer keeps its state and tries again. Without a listener, this is a process warning. */
   failure: [error: HollowcastError];
 }
 
 /** Keeps the current version of a dataset in memory, until it is closed. It does not keep the process alive. */
-export class Consumer extends EventEmitter<ConsumerEvents> {
+export class Consumer<D = unknown> extends EventEmitter<ConsumerEvents<D>> {
   private constructor();
   /** The current version. It changes only between two turns of the event loop. */
-  readonly state: State;
+  readonly state: State<D>;
   /** Tells how current the state is. */
   status(): Status;
   /** Tells whether the rows are {@link Options.packed packed} yet; undefined for a consumer of plain rows. */
@@ -235,11 +255,11 @@ export class Consumer extends EventEmitter<ConsumerEvents> {
    * When the timeout expires, it rejects with an error that has the name `"TimeoutError"` and the code `"UNAVAILABLE"`.
    * The refresh then continues in the background, as it does after an abort.
    */
-  refresh(options?: RefreshOptions): Promise<State>;
+  refresh(options?: RefreshOptions): Promise<State<D>>;
   /** Moves this consumer to a version, and keeps it there until {@link unpin}. */
-  pin(version: number): Promise<State>;
+  pin(version: number): Promise<State<D>>;
   /** Ends the pin and refreshes. */
-  unpin(): Promise<State>;
+  unpin(): Promise<State<D>>;
   /**
    * Resolves as soon as the state contains a write to the source of the dataset. `position` is a token of the key-value
    * store, or an LSN of PostgreSQL such as `0/16B3748`.
@@ -247,7 +267,7 @@ export class Consumer extends EventEmitter<ConsumerEvents> {
    * Rejects with `"INVALID"` if the dataset has another source, with `"CONFLICT"` if a pin or a stopped rollout holds the
    * write back, and with `"UNAVAILABLE"` when the time is over.
    */
-  waitForPosition(position: string, options?: WaitOptions): Promise<State>;
+  waitForPosition(position: string, options?: WaitOptions): Promise<State<D>>;
   /** Complains about the current version, so that its rollout is aborted. That needs a name. */
   reportProblem(message: string): void;
   /** Lets the consumer keep the process alive, as a timer does. */
@@ -292,7 +312,7 @@ export interface Status {
 }
 
 /** One version of a dataset. It never changes, so all that is read from it belongs together. */
-export class State {
+export class State<D = unknown> {
   private constructor();
   readonly version: number;
   /** The tags that the producer gave the version. */
@@ -301,12 +321,16 @@ export class State {
   readonly unfilledFields: readonly string[];
   /** The names of all loaded types, sorted. */
   readonly types: readonly string[];
+  /** The result of {@link Options.derive}. The `next` state that `accept` and `derive` get has none yet. */
+  readonly derived: D;
   /** Returns the records of a type. Throws if the version lacks it, or does not have the shape. */
   table<R = Fields, K = Key>(type: string | Shape<R, K>): Table<R, K>;
   /** Returns an index of {@link Options.indexes}. */
   index<R = Fields>(index: string | IndexDefinition<R>): Index<R>;
   /** Returns an index with the records of a shape. Throws if it is on another type. */
   index<R>(name: string, type: Shape<R, unknown>): Index<R>;
+  /** Begins a search that combines indexes of a type. */
+  search<R = Fields>(type: string | Shape<R, unknown>): Search<R>;
   /**
    * Iterates over the records of a type that differ from those of another state, in no particular order. The states may be
    * any number of versions apart, in either direction. A type that only one of them has is empty in the other.
@@ -315,9 +339,18 @@ export class State {
    * Throws `"CORRUPT"` if a file of either state was truncated.
    */
   changesSince<R = Fields, K = Key>(previous: State, type: string | Shape<R, K>): RecordIterator<Change<R, K>>;
+  /**
+   * As {@link changesSince}, but a record is also `"changed"` if its references lead to a record that was added,
+   * removed or changed, in any number of steps. Its `before` and `after` are then equal. Throws unless the type is in
+   * {@link Options.trackReferences}.
+   */
+  deepChangesSince<R = Fields, K = Key>(previous: State, type: string | Shape<R, K>): RecordIterator<Change<R, K>>;
 }
 
-/** A record that differs between two states. In a type without a key, `key` is undefined, and nothing is `"changed"`. */
+/**
+ * A record that differs between two states. In a type without a key, `key` is undefined, and a record is `"changed"`
+ * only through its references.
+ */
 export type Change<R = Fields, K = Key> =
   | { kind: "added"; key: K; before: undefined; after: R }
   | { kind: "removed"; key: K; before: R; after: undefined }
@@ -408,6 +441,45 @@ export class Index<R = Fields> {
    * the leading values, and undefined is no bound. Without a lower bound, nulls are skipped.
    */
   range(from?: IndexKey, to?: IndexKey, options?: ScanOptions): RecordIterator<R>;
+}
+
+/**
+ * The records of one version that meet all conditions, each once. Each condition names an index of their type.
+ *
+ * Methods return a new search, so you can keep one and refine it in several ways. Nothing is read before {@link count},
+ * {@link take} or a loop, and these throw if a key or the kind of an index does not fit.
+ */
+export class Search<R = Fields> implements Iterable<R> {
+  private constructor();
+  /** Keeps the records with this key. A sorted index needs only the leading values. */
+  equal(index: string | IndexDefinition<unknown>, key: IndexKey): Search<R>;
+  /** Keeps the records with one of these keys. Without keys, nothing matches. */
+  anyOf(index: string | IndexDefinition<unknown>, keys: Iterable<IndexKey> & object): Search<R>;
+  /** As {@link equal} on a sorted index, but a text in the last value is a prefix. */
+  startingWith(index: string | IndexDefinition<unknown>, key: IndexKey): Search<R>;
+  /** Keeps the records from one key up to another one, which is left out; see {@link Index.range}. */
+  range(index: string | IndexDefinition<unknown>, from?: IndexKey, to?: IndexKey): Search<R>;
+  /**
+   * Keeps the records that have all words of a text in any letter case, by an index on `"FIELD:words"`. In a sorted
+   * index, the last word is a prefix.
+   */
+  words(index: string | IndexDefinition<unknown>, text: string): Search<R>;
+  /** Returns the records in the order of a sorted index. This replaces an earlier order and its {@link after}. */
+  orderBy(index: string | IndexDefinition<unknown>, options?: ScanOptions): Search<R>;
+  /**
+   * Begins behind the record with this key in the index of {@link orderBy}, such as the last one of a page. That index
+   * must include the primary key. The key stays valid in other versions and processes.
+   */
+  after(key: IndexKey): Search<R>;
+  /** Returns this search with records that have only these top-level fields, as {@link Table.select} does. */
+  select<F extends keyof R & string>(...fields: readonly F[]): Search<Pick<R, F>>;
+  select<F extends keyof R & string>(fields: readonly F[]): Search<Pick<R, F>>;
+  /** Returns the number of all matches, whatever {@link after} says, without making their records. */
+  count(): number;
+  /** Returns the first records. */
+  take(limit: number): R[];
+  /** Iterates over the records. Without {@link orderBy}, they have no particular order. */
+  [Symbol.iterator](): RecordIterator<R>;
 }
 
 export interface ScanOptions {

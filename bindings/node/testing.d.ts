@@ -25,7 +25,7 @@ export class TestDataset {
    */
   publish(type: string, key: string | readonly string[], records: Iterable<object>): Promise<this>;
   /** Opens a consumer, which is closed with the dataset. */
-  open(options?: Options): Promise<Consumer>;
+  open<D = unknown>(options?: Options<D>): Promise<Consumer<D>>;
   /** Closes the consumers and deletes the folder. */
   close(): Promise<void>;
 }

@@ -11,11 +11,13 @@ const { errorOf } = require("./error.js");
  * @property {number} version
  * @property {Record<string, string>} tags
  * @property {string[]} unfilledFields
+ * @property {number | null} derived the question in whose answer the value of `derive` was computed
  * @property {number} bytes
  * @property {{name: string, size: number, struct: number, key: string[], part: Part | null}[]} tables
  * @property {{name: string, type: string, fields: string[]}[]} indexes
  * @property {string} schema the JSON of the fields of each struct and group
  *
+ * @typedef {[method: string, index: string, ...keys: unknown[]]} Term has the keys in their stored form
  * @typedef {{index: number, count: number}} Part
  * @typedef {import("./error.js").Failure} Failure
  * @typedef {{consumer: number} & (
@@ -24,7 +26,7 @@ const { errorOf } = require("./error.js");
  *   | {kind: "shortage"}
  *   | {kind: "warning", message: string}
  *   | {kind: "refreshed", failure: Failure | null}
- *   | {kind: "test", next: StateDescription, previous: StateDescription | null}
+ *   | {kind: "test" | "derive", question: number, next: StateDescription, previous: StateDescription | null}
  * )} Event
  */
 
@@ -34,7 +36,8 @@ const { errorOf } = require("./error.js");
  * @property {(consumer: number, request: number, json: string) => void} request ends with the event `done`
  * @property {(request: number) => void} cancel
  * @property {() => string} events takes the JSON of all waiting events
- * @property {(consumer: number, objection?: string) => void} answer ends the wait after the event `test`
+ * @property {(consumer: number, question?: number, objection?: string) => void} answer ends the wait after the event
+ *   `test` or `derive`; without a question, any such wait
  * @property {(consumer: number, known?: number) => string | undefined} current the state, unless it is the known one
  * @property {(consumer: number) => string} status
  * @property {(consumer: number) => string} metrics
@@ -57,8 +60,10 @@ const { errorOf } = require("./error.js");
  * @property {() => void} collected ends the wait after the event `shortage`
  * @property {(bytes: number) => void} adjustMemory
  * @property {(state: number, table: number) => number} scan returns a cursor
- * @property {(state: number, index: number, how: string, keys: unknown[]) => number} search returns a cursor
- * @property {(older: number, newer: number, type: string) => number} changes returns a cursor
+ * @property {(state: number, term: Term, isReverse: boolean) => number} walk returns a cursor in one index
+ * @property {(state: number, type: string, terms: Term[]) => number} search returns a cursor
+ * @property {(state: number, type: string, terms: Term[]) => number} count
+ * @property {(older: number, newer: number, type: string, isDeep: boolean) => number} changes returns a cursor
  * @property {(cursor: number, count: number, projection?: number, olderProjection?: number) => unknown} next sends a tape
  * @property {(cursor: number) => void} end
  */

@@ -25,6 +25,10 @@ class Consumer extends EventEmitter {
   #shapes = [];
   /** @type {Options["accept"]} */
   #accept;
+  /** @type {Options["derive"]} */
+  #derive;
+  /** @type {Map<number | null, unknown>} the values of the current state and of later ones, by their question */
+  #values = new Map();
   /** @type {{held: Held, state: State} | undefined} undefined until the consumer has started */
   #current;
   /** @type {Map<string, {type: string | Shape, name: string, field: Field}>} those that follow the current state */
@@ -40,7 +44,7 @@ class Consumer extends EventEmitter {
       if (event.kind === "warning") return process.emitWarning(event.message, "HollowcastWarning");
       const consumer = consumers.get(event.consumer);
       if (consumer !== undefined) consumer.#receive(event);
-      else if (event.kind === "test") void answer(event, [], () => true);
+      else if ("question" in event) void answer(event, () => undefined);
     });
   }
 
@@ -53,6 +57,7 @@ class Consumer extends EventEmitter {
     const shapesOfIndexes = (options.indexes ?? []).flatMap(({ type }) => (typeof type === "string" ? [] : [type]));
     consumer.#shapes = [...(options.require ?? []), ...shapesOfIndexes];
     consumer.#accept = options.accept;
+    consumer.#derive = options.derive;
     const hasTests = consumer.#shapes.length > 0 || options.accept !== undefined;
     const namedFields = consumer.#shapes.map((shape) => [shape.name, fieldNames(shape)]);
     const needs = consumer.#shapes.flatMap(needsOf);
@@ -184,7 +189,12 @@ class Consumer extends EventEmitter {
 
   /** @param {import("./addon.js").Event} event */
   #receive(event) {
-    if (event.kind === "test") return void answer(event, this.#shapes, (next, previous) => this.#test(next, previous));
+    if ("question" in event) {
+      return void answer(event, (next, previous) => {
+        const [state, before] = [this.#stateOf(next), previous && this.#stateOf(previous)];
+        return event.kind === "test" ? this.#test(state, before) : this.#deriveValue(event.question, state, before);
+      });
+    }
     const isFollowing = this.#current !== undefined && !this.#closed;
     if (isFollowing) this.#catchUp();
     if (event.kind === "done") this.#requests.settle(event.request, event.failure);
@@ -213,6 +223,25 @@ class Consumer extends EventEmitter {
     return accept?.(/** @type {any} */ (next), /** @type {any} */ (previous));
   }
 
+  /**
+   * @param {number} question
+   * @param {State} next
+   * @param {State | undefined} previous
+   */
+  async #deriveValue(question, next, previous) {
+    const derive = /** @type {(...given: unknown[]) => unknown} */ (this.#derive);
+    try {
+      this.#values.set(question, await derive(previous?.derived, next, previous));
+    } catch (error) {
+      throw new Error(`derive has failed: ${textOf(error)}`, { cause: error });
+    }
+  }
+
+  /** @param {Held} held */
+  #stateOf(held) {
+    return new State(held, this.#shapes, this.#values.get(held.description.derived));
+  }
+
   /** Switches to the state that the addon has now. */
   #catchUp() {
     const previous = this.#current;
@@ -220,8 +249,12 @@ class Consumer extends EventEmitter {
     if (json === undefined) return;
     const { state: description, isChange } = JSON.parse(json);
     const held = new Held(description);
-    const state = new State(held, this.#shapes);
+    const state = this.#stateOf(held);
     this.#current = { held, state };
+    // Each switch derives anew, so the addon never returns to an earlier value.
+    for (const question of this.#values.keys()) {
+      if (Number(question) < description.derived) this.#values.delete(question);
+    }
     if (previous === undefined) return;
     previous.held.retire();
     this.#fields.forEach(({ type, name, field }) => Field.redirect(field, fieldOrError(state, type, name)));
@@ -248,22 +281,21 @@ function closedError() {
 }
 
 /**
- * Runs the test of a version, and gives the addon its verdict.
- * @param {import("./addon.js").Event & {kind: "test"}} event
- * @param {Shape[]} shapes
- * @param {(next: State, previous: State | undefined) => unknown} test
+ * Tests a version or derives its value, and gives the addon the verdict.
+ * @param {import("./addon.js").Event & {kind: "test" | "derive"}} event
+ * @param {(next: Held, previous: Held | undefined) => unknown} test
  */
-async function answer({ consumer, next, previous }, shapes, test) {
+async function answer({ consumer, question, next, previous }, test) {
   const held = (previous === null ? [next] : [next, previous]).map((description) => new Held(description));
   /** @type {string | undefined} */
   let objection;
   try {
-    const verdict = await test(new State(held[0], shapes), held[1] && new State(held[1], shapes));
+    const verdict = await test(held[0], held[1]);
     if (verdict === false) objection = "accept returned false";
   } catch (error) {
     objection = textOf(error);
   }
-  addon.answer(consumer, objection);
+  addon.answer(consumer, question, objection);
   held.forEach((state) => state.retire());
 }
 

@@ -55,6 +55,25 @@ function* batches(cursor, source, batch) {
 }
 
 /**
+ * Returns the first records, and ends the cursor.
+ * @param {number} cursor
+ * @param {Source} source
+ * @param {number} limit
+ */
+function take(cursor, source, limit) {
+  const records = [];
+  try {
+    while (records.length < limit && records.at(-1) !== null) {
+      records.push(...nextBatch(cursor, source, Math.min(limit - records.length, LARGEST_BATCH)));
+    }
+  } finally {
+    addon.end(cursor);
+  }
+  if (records.at(-1) === null) records.pop();
+  return records;
+}
+
+/**
  * Returns up to `count` records. Null follows the last one, and the cursor has then ended.
  * @param {number} cursor
  * @param {Source} source
@@ -68,4 +87,4 @@ function nextBatch(cursor, { handle, olderHandle, decode }, count) {
   return batch;
 }
 
-module.exports = { iterate };
+module.exports = { iterate, take };

@@ -9,15 +9,20 @@ const DEFAULT_POSITION_WAIT_MS = 60_000;
 /** @typedef {[expected: string, test: (value: any) => boolean]} Rule */
 
 const isString = (/** @type {unknown} */ value) => typeof value === "string";
+const isType = (/** @type {any} */ value) => isString(value?.name ?? value);
 const isCount = (/** @type {any} */ value) => Number.isInteger(value) && value >= 0 && value < 2 ** 32;
 /** @type {(test: Rule[1]) => Rule[1]} */
 const each = (test) => (value) => Array.isArray(value) && value.every(test);
+/** @type {Rule[1]} */
+const isTracked = (one) => (one?.except ? isType(one.type) && each(isString)(one.except) : isType(one?.type ?? one));
 /** @type {Rule} */
 const STRING = ["a string", isString];
 /** @type {Rule} */
 const BOOLEAN = ["true or false", (value) => typeof value === "boolean"];
 /** @type {Rule} */
 const MILLISECONDS = ["a number of milliseconds", (value) => typeof value === "number" && value >= 0];
+/** @type {Rule} */
+const FUNCTION = ["a function", (value) => typeof value === "function"];
 /** @type {Rule} */
 const AMOUNT = ["a string or a whole number", (value) => isString(value) || Number.isSafeInteger(value)];
 
@@ -38,15 +43,20 @@ const RULES = {
     each(
       (index) =>
         isString(index?.name) &&
-        isString(index.type?.name ?? index.type) &&
+        isType(index.type) &&
         each(isString)(index.fields) &&
         [undefined, true, false].includes(index.ignoreCase) &&
         [undefined, "hash", "unique", "sorted", "interval"].includes(index.kind),
     ),
   ],
+  trackReferences: [
+    'an array of types, or of objects such as { type: "Package", except: ["Package.depends"] }',
+    (given) => [given].flat().every(isTracked),
+  ],
   packed: BOOLEAN,
   require: ["an array of shapes, each with the name of its type", each((shape) => isString(shape?.name))],
-  accept: ["a function", (value) => typeof value === "function"],
+  accept: FUNCTION,
+  derive: FUNCTION,
   version: ["a whole number from 1", (value) => Number.isSafeInteger(value) && value > 0],
   pollInterval: MILLISECONDS,
   pace: MILLISECONDS,
@@ -142,6 +152,16 @@ function asStorageOptions(options) {
   return Object.fromEntries(entries.filter(([, text]) => text !== undefined));
 }
 
+/**
+ * Returns the name of a tracked type, and the references that it leaves out.
+ * @param {import("../index.js").TrackedType} tracked
+ */
+function trackingOf(tracked) {
+  if (typeof tracked === "string" || !("type" in tracked)) return [nameOf(tracked), []];
+  checkNames(tracked, ["type", "except"]);
+  return [nameOf(tracked.type), tracked.except ?? []];
+}
+
 /** @param {string | undefined} url the variable `HOLLOWCAST_BUS`, which may be meant for other programs */
 function supportedBus(url) {
   if (!url?.startsWith("kafka://")) return url;
@@ -179,6 +199,8 @@ function settingsOf(url, options) {
     pollInterval: pollInterval && finite(pollInterval),
     pace: finite(options.pace ?? 0),
     wait: wait && finite(wait),
+    derives: options.derive !== undefined,
+    tracked: [options.trackReferences ?? []].flat().map(trackingOf),
     indexes: indexes.map(({ name, type, fields, kind = "hash", ignoreCase = false }) => ({
       name,
       type: nameOf(type),

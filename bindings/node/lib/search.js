@@ -1,105 +1,129 @@
+// Collects the terms of a search, which the addon gets in one call.
 "use strict";
 
 const { addon } = require("./addon.js");
-const { boundForm, searchedForm } = require("./addresses.js");
 const { isUint8Array } = require("./builtins.js").types;
-const { iterate } = require("./cursor.js");
-const { storerOf } = require("./logical.js");
+const { iterate, take } = require("./cursor.js");
+const { HollowcastError } = require("./error.js");
+const { Index } = require("./indexes.js");
 const { isReverse } = require("./options.js");
-const { Selections } = require("./selections.js");
+const { nameOf } = require("./shape.js");
 const { Table } = require("./table.js");
 
-class Index {
-  #held;
-  #position;
-  #members;
-  #store;
-  #storeBound;
-  #records;
-  /** @type {Selections<Index>} */
-  #selections;
+/** @typedef {import("./addon.js").Term} Term */
+/** @typedef {string | import("../index.js").IndexDefinition<unknown>} Declared */
+
+class Search {
+  #state;
+  #table;
+  #terms;
 
   /**
-   * @param {import("./held.js").Held} held
-   * @param {number} position
+   * @param {import("./state.js").State} state
    * @param {Table} table decides which fields the records have
+   * @param {Term[]} terms
    */
-  constructor(held, position, table) {
-    const { indexes, tables } = held.description;
-    const { type, fields } = indexes[position];
-    const [{ struct }] = tables.filter((table) => table.name === type);
-    this.type = type;
-    this.#held = held;
-    this.#position = position;
-    this.#members = fields.map((name) => held.schema.path(struct, name)?.at(-1));
-    this.#store = storerOf(this.#members.map(searchedForm)) ?? ((key) => key);
-    this.#storeBound = storerOf(this.#members.map(boundForm)) ?? ((key) => key);
-    this.#records = Table.projection(table);
-    this.#selections = new Selections((names) => new Index(held, position, table.select(names)));
+  constructor(state, table, terms) {
+    this.#state = state;
+    this.#table = table;
+    this.#terms = terms;
+  }
+
+  /**
+   * @param {Declared} index
+   * @param {unknown} key
+   */
+  equal(index, key) {
+    return this.#with("equal", index, [key]);
+  }
+
+  /**
+   * @param {Declared} index
+   * @param {Iterable<unknown>} keys
+   */
+  anyOf(index, keys) {
+    if (typeof keys === "string" || isUint8Array(keys) || !keys?.[Symbol.iterator]) {
+      throw new TypeError("anyOf needs a list of keys; for one key, call equal");
+    }
+    return this.#with("anyOf", index, [...keys]);
+  }
+
+  /**
+   * @param {Declared} index
+   * @param {unknown} key
+   */
+  startingWith(index, key) {
+    return this.#with("startingWith", index, [key]);
+  }
+
+  /**
+   * @param {Declared} index
+   * @param {unknown} from
+   * @param {unknown} to
+   */
+  range(index, from = [], to = []) {
+    return this.#with("range", index, [from, to]);
+  }
+
+  /**
+   * @param {Declared} index
+   * @param {string} text
+   */
+  words(index, text) {
+    if (typeof text !== "string") throw new TypeError("words needs the name of an index, and then a string");
+    return this.#with("words", index, [text]);
+  }
+
+  /**
+   * @param {Declared} index
+   * @param {import("../index.js").ScanOptions} [options]
+   */
+  orderBy(index, options) {
+    const ordered = this.#with("orderBy", index, []);
+    return isReverse(options) ? ordered.#with("reversed", index, []) : ordered;
+  }
+
+  /** @param {unknown} key */
+  after(key) {
+    const order = this.#terms.findLast(([method]) => method === "orderBy");
+    if (order === undefined) throw new HollowcastError("INVALID", "the search has no order; call orderBy before after");
+    return this.#with("after", order[1], [key]);
   }
 
   /** @param {unknown[]} names */
   select(...names) {
-    return this.#selections.get(names);
+    return new Search(this.#state, this.#table.select(...names), this.#terms);
   }
 
-  /**
-   * @param {unknown} key
-   * @param {import("../index.js").ScanOptions} [options]
-   */
-  get(key, options) {
-    if (options !== undefined && isReverse(options)) {
-      const [last] = this.find(key, options);
-      return last;
+  count() {
+    return addon.count(Table.projection(this.#table).state, this.#table.name, this.#terms);
+  }
+
+  /** @param {number} limit */
+  take(limit) {
+    if (!(Number.isInteger(limit) || limit === Infinity) || limit < 0) {
+      throw new TypeError("take needs a number of records, such as 20");
     }
-    return this.#records.record(addon.first(this.#held.handle, this.#position, this.#store(key), this.#records.handle));
+    return take(this.#cursor(), Table.projection(this.#table), limit);
+  }
+
+  [Symbol.iterator]() {
+    return iterate(this.#cursor(), Table.projection(this.#table));
+  }
+
+  #cursor() {
+    return addon.search(Table.projection(this.#table).state, this.#table.name, this.#terms);
   }
 
   /**
-   * @param {unknown} key
-   * @param {import("../index.js").ScanOptions} [options]
+   * @param {string} method
+   * @param {Declared} index
+   * @param {unknown[]} keys
    */
-  find(key, options) {
-    const stored = this.#store(key);
-    if (!isReverse(options)) return this.#search("find", false, stored);
-    // The addon turns only prefixes and ranges round, and checks that the index has an order.
-    const values = Array.isArray(stored) ? stored : [stored];
-    const [last, member] = [values.at(-1), this.#members[values.length - 1]];
-    if (typeof last === "string" && member?.type === "Text" && !member.label) {
-      return this.#search("range", true, values, values.with(-1, `${last}\0`));
-    }
-    const prefixed = this.#search("startingWith", true, values);
-    if (typeof last !== "string" && !isUint8Array(last)) return prefixed;
-    prefixed.return?.();
-    return [...this.#search("find", false, values)].reverse().values();
-  }
-
-  /**
-   * @param {unknown} key
-   * @param {import("../index.js").ScanOptions} [options]
-   */
-  startingWith(key = [], options = undefined) {
-    return this.#search("startingWith", isReverse(options), this.#store(key));
-  }
-
-  /**
-   * @param {unknown} from
-   * @param {unknown} to
-   * @param {import("../index.js").ScanOptions} [options]
-   */
-  range(from = [], to = [], options = undefined) {
-    return this.#search("range", isReverse(options), this.#storeBound(from), this.#storeBound(to));
-  }
-
-  /**
-   * @param {string} how
-   * @param {boolean} reverse
-   * @param {unknown[]} keys in their stored form
-   */
-  #search(how, reverse, ...keys) {
-    const search = reverse ? `${how} reverse` : how;
-    return iterate(addon.search(this.#held.handle, this.#position, search, keys), this.#records);
+  #with(method, index, keys) {
+    const term = Index.term(this.#state.index(nameOf(index), this.#table.name), method, keys);
+    return new Search(this.#state, this.#table, [...this.#terms, term]);
   }
 }
 
-module.exports = { Index };
+module.exports = { Search };

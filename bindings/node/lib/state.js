@@ -3,7 +3,8 @@
 const { addon } = require("./addon.js");
 const { iterate } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
-const { Index } = require("./search.js");
+const { Index } = require("./indexes.js");
+const { Search } = require("./search.js");
 const { checkShape, fieldNames, nameOf } = require("./shape.js");
 const { Table } = require("./table.js");
 
@@ -22,14 +23,16 @@ class State {
   /**
    * @param {import("./held.js").Held} held
    * @param {readonly import("./shape.js").Shape[]} required the shapes of the consumer
+   * @param {unknown} derived
    */
-  constructor(held, required) {
+  constructor(held, required, derived) {
     const { version, tags, tables, unfilledFields } = held.description;
     this.#held = held;
     this.#required = required;
     this.version = version;
     this.tags = Object.freeze(tags);
     this.unfilledFields = Object.freeze(unfilledFields);
+    this.derived = derived;
     this.types = Object.freeze(tables.map((table) => table.name).sort());
   }
 
@@ -78,12 +81,36 @@ class State {
     return index;
   }
 
+  /** @param {string | import("./shape.js").Shape} type */
+  search(type) {
+    return new Search(this, this.table(type), []);
+  }
+
   /**
    * @param {State} previous
    * @param {string | import("./shape.js").Shape} type
    */
   changesSince(previous, type) {
-    if (!(previous instanceof State)) throw new TypeError("changesSince needs another state, and then a type");
+    return this.#changes(previous, type, false);
+  }
+
+  /**
+   * @param {State} previous
+   * @param {string | import("./shape.js").Shape} type
+   */
+  deepChangesSince(previous, type) {
+    return this.#changes(previous, type, true);
+  }
+
+  /**
+   * @param {State} previous
+   * @param {string | import("./shape.js").Shape} type
+   * @param {boolean} isDeep
+   */
+  #changes(previous, type, isDeep) {
+    if (!(previous instanceof State)) {
+      throw new TypeError(`${isDeep ? "deepChangesSince" : "changesSince"} needs another state, and then a type`);
+    }
     const [name, states] = [nameOf(type), [previous, this]];
     if (!previous.types.includes(name)) this.table(type);
     const tables = states.map((state) => (state.types.includes(name) ? state.table(type) : undefined));
@@ -91,13 +118,14 @@ class State {
     const [older, newer] = tables.map((table) => table && Table.projection(table));
     /** @type {import("./decoders.js").Decoder} */
     const decode = (tape) => {
-      const before = tape.flag() ? older?.decode(tape) : undefined;
+      let before = tape.flag() ? older?.decode(tape) : undefined;
       const after = tape.flag() ? newer?.decode(tape) : undefined;
+      if (tape.flag()) before ??= after;
       const kind = before === undefined ? "added" : after === undefined ? "removed" : "changed";
       return { kind, key: after ? newKey?.(after) : oldKey?.(before), before, after };
     };
     const source = { states, handle: newer?.handle, olderHandle: older?.handle, decode };
-    return iterate(addon.changes(previous.#held.handle, this.#held.handle, name), source);
+    return iterate(addon.changes(previous.#held.handle, this.#held.handle, name, isDeep), source);
   }
 
   /**

@@ -1,9 +1,9 @@
 //! The consumers of one thread of JavaScript, and its requests to them.
 
 use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::SyncSender;
 use std::time::{Duration, UNIX_EPOCH};
 
 use hollowcast::consumer::Packing;
@@ -18,7 +18,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use crate::Addon;
 use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
-use crate::mailbox::{Event, Outcome, Sender};
+use crate::mailbox::{Answer, Event, Outcome, Sender};
 use crate::options::{Options, milliseconds};
 use crate::threads::{drop_in_background, runtime};
 use crate::values::{argument, as_a, create, handle_of};
@@ -34,7 +34,7 @@ pub(crate) struct Consumers {
     open: HashMap<usize, (Arc<Consumer>, Arc<Meter>)>,
     requests: HashMap<usize, AbortHandle>,
     /// By consumer, which tests one version at a time.
-    answers: HashMap<usize, SyncSender<Option<String>>>,
+    answers: HashMap<usize, Answer>,
     has_exited: bool,
 }
 
@@ -155,11 +155,11 @@ pub(crate) fn events<'c>(addon: &Addon, env: &'c Env, _: Arguments<'c>) -> Resul
             Event::Refreshed { failure } => {
                 json!({"consumer": consumer, "kind": "refreshed", "failure": failure})
             }
-            Event::Test { next, previous, answer } => {
+            Event::Question { is_derive, next, previous, answer } => {
+                let (kind, question) = (if is_derive { "derive" } else { "test" }, answer.question.0);
                 consumers.answers.insert(consumer, answer);
-                let (next, previous) =
-                    (states.add(next.into()), previous.map(|state| states.add(state.into())));
-                json!({"consumer": consumer, "kind": "test", "next": next, "previous": previous})
+                let (next, previous) = (states.add(next), previous.map(|state| states.add(state)));
+                json!({"consumer": consumer, "kind": kind, "question": question, "next": next, "previous": previous})
             }
             Event::Shortage(wait) => {
                 addon.shortages.borrow_mut().push_back(wait);
@@ -187,10 +187,15 @@ pub(crate) fn events<'c>(addon: &Addon, env: &'c Env, _: Arguments<'c>) -> Resul
 pub(crate) fn answer<'c>(
     addon: &Addon,
     env: &'c Env,
-    [consumer, objection, ..]: Arguments<'c>,
+    [consumer, question, objection, _]: Arguments<'c>,
 ) -> Result<Unknown<'c>> {
-    if let Some(answer) = addon.consumers.borrow_mut().answers.remove(&handle_of(consumer)?) {
-        let _ = answer.try_send(as_a(objection));
+    // The answer to a request that was cancelled must not pass for that to a later question.
+    let is_meant =
+        |answer: &Answer| as_a(question).is_none_or(|number: f64| number as u64 == answer.question.0);
+    if let Entry::Occupied(waiting) = addon.consumers.borrow_mut().answers.entry(handle_of(consumer)?)
+        && is_meant(waiting.get())
+    {
+        let _ = waiting.remove().objections.try_send(as_a(objection));
     }
     create(env, ())
 }

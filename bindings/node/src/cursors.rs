@@ -1,26 +1,20 @@
 //! Scans, searches and changes, whose records JavaScript takes in batches.
 
 use std::collections::HashMap;
-use std::ops::Bound;
 use std::sync::Arc;
 
 use hollowcast::State;
 use hollowcast::internal::prelude::*;
-use hollowcast::state::{Index, IndexError, Row};
-use napi::bindgen_prelude::{Array, JsObjectValue};
 use napi::{Env, Unknown};
 
 use crate::Addon;
 use crate::changes::Changes;
 use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
-use crate::keys::Searched;
-use crate::states::intervals_at;
 use crate::tape::Tape;
+use crate::terms::{self, Rows, Term};
 use crate::threads::drop_in_background;
-use crate::values::{argument, as_a, create, handle_of, unsigned};
-
-type Rows<'s> = Box<dyn Iterator<Item = Row<'s>> + 's>;
+use crate::values::{argument, create, handle_of, unsigned};
 
 self_cell::self_cell!(
     struct Cursor {
@@ -64,10 +58,11 @@ impl Cursors {
 pub(crate) fn changes<'c>(
     addon: &Addon,
     env: &'c Env,
-    [older, newer, type_name, _]: Arguments<'c>,
+    [older, newer, type_name, is_deep]: Arguments<'c>,
 ) -> Result<Unknown<'c>> {
     let state = |handle| addon.states.borrow().state(handle_of(handle)?).cloned();
-    let changes = Changes::find([state(older)?, state(newer)?], as_a(type_name).unwrap_or_default())?;
+    let changes =
+        Changes::find([state(older)?, state(newer)?], &argument::<String>(type_name)?, argument(is_deep)?)?;
     addon.cursors.borrow_mut().insert(env, Open::Changes(changes))
 }
 
@@ -82,63 +77,37 @@ pub(crate) fn scan<'c>(
     addon.cursors.borrow_mut().insert(env, Open::Scan(cursor))
 }
 
+pub(crate) fn walk<'c>(
+    addon: &Addon,
+    env: &'c Env,
+    [state, term, is_reverse, _]: Arguments<'c>,
+) -> Result<Unknown<'c>> {
+    let (term, state) = (Term::new(term)?, Arc::clone(addon.states.borrow().state(handle_of(state)?)?));
+    let is_reverse = argument(is_reverse)?;
+    let cursor = Cursor::try_new(state, |state| term.rows(state, is_reverse))?;
+    addon.cursors.borrow_mut().insert(env, Open::Search(cursor))
+}
+
 pub(crate) fn search<'c>(
     addon: &Addon,
     env: &'c Env,
-    [state, index, how, keys]: Arguments<'c>,
+    [state, type_name, terms, _]: Arguments<'c>,
 ) -> Result<Unknown<'c>> {
-    let key = |at| Searched::new(argument::<Array<'_>>(keys)?.get_element(at)?);
-    let how = argument::<String>(how)?;
-    let search = match how.trim_end_matches(" reverse") {
-        "find" => Search::Equal(key(0)?),
-        "startingWith" => Search::StartingWith(key(0)?),
-        _ => Search::Range(key(0)?, key(1)?),
-    };
-    let is_reverse = how.ends_with(" reverse");
-    let (states, index) = (addon.states.borrow(), handle_of(index)?);
-    let state = states.state(handle_of(state)?)?;
-    if let Some(intervals) = intervals_at(state, index) {
-        let Search::Equal(key) = search else {
-            let name = intervals.definition().name();
-            return Err(Failure::new("INVALID", format!("index {name}: it has intervals; call get or find")));
-        };
-        let cursor = Cursor::try_new(Arc::clone(state), |state| {
-            let intervals = intervals_at(state, index).expect("the state is the same");
-            let (equal, point) = key.point(intervals)?;
-            // The iterator of the library cannot outlive the value.
-            let rows: Vec<_> = intervals.find_for(&equal, point).map_err(Failure::of)?.collect();
-            Ok::<Rows<'_>, Failure>(Box::new(rows.into_iter()))
-        });
-        return addon.cursors.borrow_mut().insert(env, Open::Search(cursor?));
-    }
-    let cursor = Cursor::try_new(Arc::clone(state), |state| search.rows(&state.indexes()[index], is_reverse));
-    addon.cursors.borrow_mut().insert(env, Open::Search(cursor.map_err(Failure::of)?))
+    let state = Arc::clone(addon.states.borrow().state(handle_of(state)?)?);
+    let cursor = Cursor::try_new(state, |state| {
+        let search = terms::search(state, &argument::<String>(type_name)?, terms)?;
+        Ok::<Rows<'_>, Failure>(Box::new(search.rows()?))
+    })?;
+    addon.cursors.borrow_mut().insert(env, Open::Search(cursor))
 }
 
-enum Search {
-    Equal(Searched),
-    StartingWith(Searched),
-    /// A bound without values is none.
-    Range(Searched, Searched),
-}
-
-impl Search {
-    fn rows<'s>(&self, index: &'s Index, is_reverse: bool) -> std::result::Result<Rows<'s>, IndexError> {
-        Ok(match self {
-            Self::Equal(key) => Box::new(index.find(&key.values())?),
-            Self::StartingWith(key) => directed(index.starting_with(&key.values())?, is_reverse),
-            Self::Range(from, to) => {
-                let (from, to) = (from.values(), to.values());
-                let from = if from.is_empty() { Bound::Unbounded } else { Bound::Included(&from[..]) };
-                let to = if to.is_empty() { Bound::Unbounded } else { Bound::Excluded(&to[..]) };
-                directed(index.range(from, to)?, is_reverse)
-            }
-        })
-    }
-}
-
-fn directed<'s>(rows: impl DoubleEndedIterator<Item = Row<'s>> + 's, is_reverse: bool) -> Rows<'s> {
-    if is_reverse { Box::new(rows.rev()) } else { Box::new(rows) }
+pub(crate) fn count<'c>(
+    addon: &Addon,
+    env: &'c Env,
+    [state, type_name, terms, _]: Arguments<'c>,
+) -> Result<Unknown<'c>> {
+    let state = Arc::clone(addon.states.borrow().state(handle_of(state)?)?);
+    unsigned(env, terms::search(&state, &argument::<String>(type_name)?, terms)?.count())
 }
 
 /// Sends a batch of up to `count` records or changes. The cursor ends after its last batch, or an error.

@@ -6,6 +6,8 @@ use hollowcast::schema::{Field, FieldKind, Schema, StructDefinition, StructIndex
 use hollowcast::state::IndexField;
 use serde_json::{Value, json};
 
+use crate::mailbox::Ticket;
+
 pub(crate) fn of_state(state: &State, handle: usize) -> Value {
     let schema = state.schema();
     let tables = state.tables().iter().map(|table| {
@@ -30,6 +32,7 @@ pub(crate) fn of_state(state: &State, handle: usize) -> Value {
         "version": state.version().0,
         "tags": state.tags(),
         "unfilledFields": state.unfilled_fields(),
+        "derived": state.derived::<Ticket>().map(|ticket| ticket.0),
         "bytes": state.memory_bytes(),
         "tables": tables.collect::<Value>(),
         "indexes": indexes.chain(intervals).collect::<Value>(),

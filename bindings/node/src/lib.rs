@@ -21,6 +21,7 @@ mod projections;
 mod shortage;
 mod states;
 mod tape;
+mod terms;
 mod threads;
 mod values;
 
@@ -87,7 +88,9 @@ const FUNCTIONS: &[(&str, Function)] = &[
     ("release", states::release),
     ("adjustMemory", states::adjust_memory),
     ("scan", cursors::scan),
+    ("walk", cursors::walk),
     ("search", cursors::search),
+    ("count", cursors::count),
     ("changes", cursors::changes),
     ("next", cursors::next),
     ("end", cursors::end),

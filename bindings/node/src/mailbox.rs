@@ -1,5 +1,6 @@
 //! Carries events from the threads of the addon to JavaScript.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
@@ -13,14 +14,14 @@ use napi::{Env, Status};
 use crate::failure::{Failure, Result};
 use crate::shortage::Wait;
 
-/// How often a thread that waits for `accept` looks for other work of its pool.
+/// How often a thread that waits for `accept` or `derive` looks for other work of its pool.
 const LOOK_FOR_WORK: Duration = Duration::from_millis(5);
 
 /// Calls a function of JavaScript soon, unless its thread has ended. It starts without keeping the event loop alive,
 /// and its queue has room for one call.
 pub(crate) type Doorbell = ThreadsafeFunction<(), (), (), Status, false, true, 1>;
 
-#[expect(clippy::large_enum_variant, reason = "only a few events wait at a time")]
+#[allow(clippy::large_enum_variant, reason = "only a few events wait at a time")]
 pub(crate) enum Event {
     /// A request has ended.
     Done { request: usize, result: Result<Outcome> },
@@ -28,11 +29,22 @@ pub(crate) enum Event {
     Moved,
     /// A refresh has ended.
     Refreshed { failure: Option<Failure> },
-    /// A consumer waits for an objection to a version, or for `None`.
-    Test { next: State, previous: Option<State>, answer: SyncSender<Option<String>> },
+    /// A consumer waits for JavaScript to test a version, or to derive its value.
+    Question { is_derive: bool, next: Arc<State>, previous: Option<Arc<State>>, answer: Answer },
     /// A consumer of any thread needs the space of old states.
     Shortage(Wait),
 }
+
+/// The way back for the answer to a question.
+pub(crate) struct Answer {
+    pub(crate) question: Ticket,
+    /// Takes an objection to the version, or `None`.
+    pub(crate) objections: SyncSender<Option<String>>,
+}
+
+/// The number of a question. Numbers rise. A state has that of the question under which JavaScript keeps its value.
+#[derive(Clone, Copy)]
+pub(crate) struct Ticket(pub(crate) u64);
 
 pub(crate) enum Outcome {
     Opened(Consumer, Arc<Meter>),
@@ -106,13 +118,33 @@ impl Sender {
 
     /// Waits until JavaScript has tested a version.
     pub(crate) fn test(&self, previous: Option<&State>, next: &State) -> std::result::Result<(), Objection> {
-        let (answer, answers) = mpsc::sync_channel(1);
-        self.post(Event::Test { next: next.clone(), previous: previous.cloned(), answer });
+        self.ask(false, previous.cloned().map(Arc::new), Arc::new(next.clone())).map(drop)
+    }
+
+    /// Waits until JavaScript has derived the value of a version.
+    pub(crate) fn derive(
+        &self,
+        old: Option<&Ticket>,
+        change: &StateChange,
+    ) -> std::result::Result<Ticket, Objection> {
+        self.ask(true, old.map(|_| Arc::clone(&change.previous)), Arc::clone(&change.state))
+    }
+
+    fn ask(
+        &self,
+        is_derive: bool,
+        previous: Option<Arc<State>>,
+        next: Arc<State>,
+    ) -> std::result::Result<Ticket, Objection> {
+        static QUESTIONS: AtomicU64 = AtomicU64::new(0);
+        let question = Ticket(QUESTIONS.fetch_add(1, Ordering::Relaxed));
+        let (objections, answers) = mpsc::sync_channel(1);
+        self.post(Event::Question { is_derive, next, previous, answer: Answer { question, objections } });
         loop {
             match answers.recv_timeout(LOOK_FOR_WORK) {
                 Ok(Some(objection)) => return Err(objection.into()),
                 // The consumer is gone. A refusal would blame the version for that.
-                Ok(None) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
+                Ok(None) | Err(RecvTimeoutError::Disconnected) => return Ok(question),
                 // The test may wait for another consumer, which needs this thread.
                 Err(RecvTimeoutError::Timeout) => while rayon::yield_now() == Some(rayon::Yield::Executed) {},
             }

@@ -16,7 +16,7 @@ use hollowcast_nats::NatsBus;
 use serde::Deserialize;
 
 use crate::failure::{Failure, Result};
-use crate::mailbox::{Outcome, Sender};
+use crate::mailbox::{Outcome, Sender, Ticket};
 use crate::shortage::collector;
 
 /// How long `open` waits for a first version by default. It does not limit a download.
@@ -34,6 +34,9 @@ pub(crate) struct Options {
     indexes: Vec<Index>,
     packed: Option<bool>,
     has_tests: bool,
+    derives: bool,
+    /// The types of `trackReferences`, each with the references that it leaves out.
+    tracked: Vec<(String, Vec<String>)>,
     /// The dotted names in the shapes of `require` and of indexes, with their types.
     named_fields: Vec<(String, Vec<String>)>,
     /// The fields for which `require` refuses versions: the type, the dotted name, and the word of a [`Need`].
@@ -89,6 +92,7 @@ impl Options {
             types: self.types,
             part: self.part.map(|part| (part.index, part.count, part.types)),
             indexes: indexes.collect::<Result<_>>()?,
+            tracked: self.tracked,
             pinned: self.version.map(Version),
             wait: Some(self.wait.map_or(DEFAULT_WAIT, milliseconds)),
             poll: self.poll_interval.map(milliseconds),
@@ -115,6 +119,10 @@ impl Options {
         }
         if let Some(url) = self.bus {
             builder = builder.bus(&bus(&url)?);
+        }
+        if self.derives {
+            let sender = sender.clone();
+            builder = builder.derive(move |old: Option<&Ticket>, change| sender.derive(old, change));
         }
         if self.has_tests {
             builder = builder.accept(move |previous, next| sender.test(previous, next));

@@ -68,7 +68,7 @@ pub(crate) fn structure_of(state: &State, type_name: &str) -> StructIndex {
 }
 
 /// Returns the index at a position if it is one of intervals. Their positions follow those of the others.
-pub(crate) fn intervals_at(state: &State, position: usize) -> Option<&IntervalIndex> {
+fn intervals_at(state: &State, position: usize) -> Option<&IntervalIndex> {
     state.interval_indexes().get(position.checked_sub(state.indexes().len())?)
 }
 

@@ -52,3 +52,16 @@ test("the README works outside the checkout", async (t) => {
   assert.deepEqual(await once(child, "exit"), [null, "SIGTERM"]);
   assert.doesNotMatch(await shell("hollowcast fleet ./data/orders"), /checkout/);
 });
+
+test("the example on references works", async (t) => {
+  const dataset = await new Dataset(t).publish("Brand", "id", [{ id: 1, name: "Acme" }]);
+  const titles = ["Red teapot", "Tea cosy", "Kettle"];
+  await dataset.publish("Product", "id", titles.map((title, at) => ({ id: 7 + at, title, brand: 1 })));
+  await dataset.command("publish", "--reference", "Product.brand=Brand");
+  const page = readFileSync(join(PACKAGE, "../../docs/reference/node.md"), "utf8");
+  const [, example] = /## References.*?```js\n(.*?)```/s.exec(page);
+  const program = example.replace('"./data/shop"', JSON.stringify(dataset.url));
+  const options = { cwd: PACKAGE, env: { ...process.env, HOLLOWCAST_STATE_DIR: dataset.stateDirectory } };
+  const printed = await run(process.execPath, ["--input-type=module", "-e", program], options);
+  assert.equal(printed, "Acme Tea cosy is one of 2\n");
+});

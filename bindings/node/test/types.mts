@@ -50,3 +50,17 @@ movies.get("1");
 movies.field("year");
 // @ts-expect-error The record may be absent.
 export const title: string = movies.field("title").get(1);
+
+const counting = await open<number>(dataset.url, {
+  trackReferences: [Movie, { type: "Actor", except: ["Actor.movies"] }],
+  derive: (count = 0, next, previous) => count + (previous ? [...next.deepChangesSince(previous, Movie)].length : 0),
+});
+counting.on("change", (state, previous) => state.derived - previous.derived);
+export const inferred: string = (await dataset.open({ derive: async () => "text" })).state.derived;
+const search = counting.state.search(Movie).anyOf(byTitle, ["Up"]).orderBy("by_title", { reverse: true }).after("Up");
+titles.push(search.take(20)[0].title, ...[...search.select("title")].map((movie) => movie.title));
+metricsText(counting);
+// @ts-expect-error The field is not selected.
+titles.push(search.select("id").take(1)[0].title);
+// @ts-expect-error A string is no list of keys.
+search.anyOf(byTitle, "Up");

@@ -24,6 +24,7 @@ from ._native import VERSION as __version__
 from ._notes import NoteWarning
 from ._operator import pin, rollback, unpin
 from ._publish import Counts, Publication, publish
+from ._search import Search
 from ._state import Change, ChangedKeys, State
 from ._status import Status
 from ._table import Key, Record, Table
@@ -47,6 +48,7 @@ __all__ = [
     "NoteWarning",
     "Publication",
     "Record",
+    "Search",
     "State",
     "Status",
     "Table",

@@ -1,4 +1,4 @@
-"""Tests each version before the program sees it."""
+"""Tests each version before the program sees it, and derives the program's value from it."""
 
 import contextlib
 import inspect
@@ -13,21 +13,23 @@ from ._errors import InvalidError
 from ._state import State
 
 Accept = Callable[[State | None, State], object]
+Derive = Callable[[Any, State | None, State], object]
 Require = Mapping[str, Mapping[str, str] | Names | type] | type | Iterable[type]
 
 
 class Acceptance:
-    """The arguments `require` and `accept` of a consumer."""
+    """The arguments `require`, `accept` and `derive` of a consumer."""
 
-    def __init__(self, require: Require | None, accept: Accept | None) -> None:
-        if accept is not None and (not callable(accept) or inspect.iscoroutinefunction(accept)):
-            raise InvalidError(f"accept: expected a function that is not async, found {accept!r}")
+    def __init__(self, require: Require | None, accept: Accept | None, derive: Derive | None) -> None:
+        for name, function in (("accept", accept), ("derive", derive)):
+            if function is not None and (not callable(function) or inspect.iscoroutinefunction(function)):
+                raise InvalidError(f"{name}: expected a function that is not async, found {function!r}")
         given = _by_type(require)
         self._classes: list[tuple[str, Any]] = [
             (name, each) for name, each in given if isinstance(each, type)
         ]
         self._required = {name: {} if isinstance(each, type) else _fields(each) for name, each in given}
-        self._accept = accept
+        self._accept, self._derive = accept, derive
         self._thread: int | None = None
 
     @property
@@ -57,10 +59,11 @@ class Acceptance:
     @contextlib.contextmanager
     def starting(self) -> Iterator[_native.Candidates | None]:
         """Starts a thread that tests the versions of one consumer, and ends with that consumer."""
-        if not self._required and self._accept is None:
+        has_tests = bool(self._required) or self._accept is not None
+        if not has_tests and self._derive is None:
             yield None
             return
-        candidates = _native.Candidates()
+        candidates = _native.Candidates(has_tests, self._derive is not None)
         self._thread = _threads.start("hollowcast-accept", lambda: self._run(candidates))
         try:
             yield candidates
@@ -80,10 +83,18 @@ class Acceptance:
         if not (candidate := candidates.take()):
             return False
         old, new, verdict = candidate
+        previous, objection = State(old) if old else None, None
+        derive = self._derive if verdict.needs_value() else None
         try:
-            objection = self._mismatch(new) or self._objection(State(old) if old else None, State(new))
+            if derive is not None:
+                # Versions can come faster than the watcher frees their values.
+                _native.take_unused_values()
+                verdict.keep(derive(old.derived() if old else None, previous, State(new)))
+            else:
+                objection = self._mismatch(new) or self._objection(previous, State(new))
         except BaseException as error:  # noqa: BLE001
-            objection = f"{type(error).__name__}: {error}".removesuffix(": ")
+            origin = "" if derive is None else "derive raised "
+            objection = f"{origin}{type(error).__name__}: {error}".removesuffix(": ")
         verdict.give(objection and objection.encode(errors="replace").decode())
         return True
 

@@ -12,7 +12,7 @@ from numbers import Integral, Real
 from typing import TYPE_CHECKING, Any, Literal
 
 from . import _ending, _forks, _native, _process, _servers, _threads
-from ._acceptance import Accept, Acceptance, Require
+from ._acceptance import Accept, Acceptance, Derive, Require
 from ._arguments import Names, Path, StateOptions, location, names
 from ._changes import Changes
 from ._errors import InvalidError, RefreshTimeoutError
@@ -33,8 +33,10 @@ def open(
     part: tuple[int, int] | None = None,
     partial_types: Names = (),
     indexes: str | IndexDefinition | Iterable[str | IndexDefinition] = (),
+    track_references: Names | Mapping[str, Names] = (),
     require: Require | None = None,
     accept: Accept | None = None,
+    derive: Derive | None = None,
     packed: bool | None = None,
     name: str = "",
     ring: str | None = None,
@@ -62,8 +64,10 @@ def open(
         part: Holds only one part of the `partial_types`: `(3, 16)` is range 3 of 16 of their keys, counted from 0.
             The count is a power of two up to 64, and the dataset must be published with at least as many `parts`.
         partial_types: The types that `part` applies to. Other types stay whole.
-        indexes: The indexes for `Consumer.index`, which also spare `Table.find` a scan. A field such as
-            `"Airport.city"` stands for a sorted index of that name.
+        indexes: The indexes for `Consumer.index` and `Consumer.search`, which also spare `Table.find` a scan. A field
+            such as `"Airport.city"` stands for a sorted index of that name.
+        track_references: The types for `Change.keys(deep=True)`. A dict also names the references to leave out for
+            each type: `{"Package": ["Package.depends"]}`.
         require: Refuses versions that lack one of these types or fields, or in which a field has another type:
             `{"Item": {"price": "Float64", "added": "date"}}`, or `{"Item": ["price"]}` for fields of any type.
             A dataclass or a pydantic model stands for its fields: `Item`, `[Item, Shop]` or `{"Item": Price}`.
@@ -72,6 +76,9 @@ def open(
         accept: A test that each version must pass before the program sees it. It gets the old `State` and the new
             one, and refuses by raising or by returning `False`. There is no old state at the start and on the way
             to an older version. It runs in another thread, and must not use this consumer.
+        derive: Computes `State.derived` before each switch, also to an older version. It gets the old value, the
+            old `State` and the new one; the first two are `None` at the start. It must not change the old value,
+            which other threads still read. An exception refuses the version. It runs after `accept`, in its thread.
         packed: Holds the rows packed, in much less memory; see `docs/packed.md`. Default:
             `$HOLLOWCAST_PACKED`, or else whether the dataset has packed snapshots.
         name: Joins the fleet under the name of the program, and reports to rollouts and `hollowcast fleet`.
@@ -96,7 +103,8 @@ def open(
             `$HOLLOWCAST_TRUST`.
 
     Raises:
-        InvalidError: `require` or `accept` refuses the version, and the host has no earlier one that passes.
+        InvalidError: `require`, `accept` or `derive` refuses the version, and the host has no earlier one
+            that passes.
         NotFoundError: The dataset or the version does not exist.
         UnavailableError: The store does not answer, and the host has no version.
         UntrustedError: The dataset does not fit the trust file.
@@ -116,13 +124,14 @@ def open(
         raise InvalidError(f"part: expected an index and a count, such as (3, 16), found {part!r}")
     if isinstance(indexes, str | IndexDefinition):
         indexes = [indexes]
-    acceptance = Acceptance(require, accept)
+    acceptance = Acceptance(require, accept, derive)
     options = {
         "version": version,
         "types": names(types),
         "part": part and tuple(part),
         "partial_types": partial_types,
         "indexes": [definition_of(index) for index in indexes],
+        "tracked": _tracked(track_references),
         "acceptance": acceptance,
         "required_fields": acceptance.required_fields,
         "required_members": acceptance.required_members,
@@ -138,6 +147,18 @@ def open(
         "pace": pace,
     }
     return Consumer(location(url, storage_options, state_dir, state_options, trust=trust, bus=bus), options)
+
+
+def _tracked(given: Names | Mapping[str, Names]) -> list[tuple[str, list[str]]]:
+    """Returns the types of `track_references`, each with the references that it leaves out."""
+    try:
+        tracked = [(name, names(given[name]) if isinstance(given, Mapping) else []) for name in names(given)]
+        if all(isinstance(text, str) for name, excluded in tracked for text in (name, *excluded)):
+            return tracked
+    except TypeError:
+        pass
+    expected = 'names of types, or a dict such as {"Package": ["Package.depends"]}'
+    raise InvalidError(f"track_references: expected {expected}, found {given!r}")
 
 
 def _is_part(given: object) -> bool:

@@ -20,9 +20,11 @@ class IndexDefinition:
     """Declares an index, for the argument `indexes` of `open`.
 
     Attributes:
-        name: The name that `Consumer.index` takes.
+        name: The name that `Consumer.index` and the methods of `Search` take.
         type: The type of the records.
-        fields: Dotted names, also through lists. A record has a key for each element of a list.
+        fields: Dotted names, also through lists. A record has a key for each element of a list. In a hash or sorted
+            index, all names can follow the same references, as in `"source.maintainer.name"`. `"summary:words"`
+            gives a key for each word of a text, for `Search.words`.
         kind: `"unique"` refuses versions with duplicates, and `"sorted"` also finds ranges and prefixes.
             `"interval"` finds the records that contain a value. Its fields are the first and the last value, of
             which a null one is open; or one `network`; or one text, which is a prefix. Fields that must be equal
@@ -121,6 +123,6 @@ class Index(Generic[R]):
     def _search(self, question: tuple[str, object, object, bool, int | None]) -> list[R]:
         state = self._read()
         try:
-            return state.search(self.name, question, self._selection)
+            return state.walk(self.name, question, self._selection)
         except NeedsVersion as need:
-            return state.search(self.name, question, need.selection_for(state))
+            return state.walk(self.name, question, need.selection_for(state))

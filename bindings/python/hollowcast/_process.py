@@ -78,6 +78,7 @@ class _Watcher:
                 gc.collect()
                 next_collection = now + max(1, 100 * (time.monotonic() - now))
             _release_old_strings()
+            _native.take_unused_values()
             _log.forward()
             time.sleep(0.1)
 

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple, overload
 
 from . import _native
 from ._index import Index
+from ._search import Search
 from ._table import GivenKey, Key, T, Table, describe_size
 
 
@@ -35,6 +36,14 @@ class Tables(ABC):
         """The tags that the producer gave the version."""
         return self._read().tags()
 
+    @property
+    def derived(self) -> Any:
+        """What the argument `derive` of `open` has returned for this version.
+
+        It is `None` without that argument, and in the new state that `accept` and `derive` get.
+        """
+        return self._read().derived()
+
     def __iter__(self) -> Iterator[str]:
         return iter(self._read().types())
 
@@ -53,6 +62,15 @@ class Tables(ABC):
     def index(self, name: str) -> Index:
         """Returns an index that `open` has got in `indexes`."""
         return Index(name, self._read)
+
+    @overload
+    def search(self, type_name: str) -> Search: ...
+    @overload
+    def search(self, type_name: type[T]) -> Search[T]: ...
+    def search(self, type_name: str | type) -> Search[Any]:
+        """Begins a search that combines indexes of a type. A class stands for the type of its name."""
+        table = self[type_name]
+        return Search(table.name, self._read, table._selection)
 
     def part_of(self, type_name: str, key: GivenKey, count: int) -> tuple[int, int]:
         """Returns which of `count` partitions has a key in this version. The type need not be loaded."""
@@ -92,6 +110,12 @@ class Change:
     previous: State
     state: State
 
-    def keys(self, type_name: str) -> ChangedKeys:
-        """Finds the keys whose records were added, removed or changed."""
-        return ChangedKeys(*self.state._read().changed_keys(type_name, self.previous._read()))
+    def keys(self, type_name: str, *, deep: bool = False) -> ChangedKeys:
+        """Finds the keys whose records were added, removed or changed.
+
+        Args:
+            type_name: The type of the records.
+            deep: Also counts a record as changed if its references lead to a record that was added, removed or
+                changed, in any number of steps. The type must be in the argument `track_references` of `open`.
+        """
+        return ChangedKeys(*self.state._read().changed_keys(type_name, self.previous._read(), deep))

@@ -1,14 +1,14 @@
 """The records of one type."""
 
 import itertools
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import date, time
 from decimal import Decimal
 from enum import Enum
-from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypeVar, overload
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, Protocol, TypeAlias, TypeVar, overload
 from uuid import UUID
 
-from . import _native
+from . import _native, _references
 from ._arguments import Names, names
 from ._class_reader import NeedsVersion, read_selected, selection_of_class
 from ._errors import InvalidError
@@ -22,7 +22,17 @@ if TYPE_CHECKING:
 
 Key: TypeAlias = str | int | bytes | Address | tuple[str | int | bytes | Address, ...]
 GivenField: TypeAlias = str | int | bytes | Address | date | time | UUID | Decimal | Enum
-GivenKey: TypeAlias = GivenField | tuple[GivenField, ...]
+
+
+class _Dataclass(Protocol):
+    __dataclass_fields__: ClassVar[dict[str, Any]]
+
+
+class _Model(Protocol):
+    __pydantic_root_model__: ClassVar[bool]
+
+
+GivenKey: TypeAlias = GivenField | tuple[GivenField, ...] | Mapping[str, Any] | _Dataclass | _Model
 Record: TypeAlias = dict[str, Any]
 _Lookup: TypeAlias = Callable[[str, GivenKey, _native.Selection | None], Any]
 T = TypeVar("T")
@@ -72,7 +82,8 @@ class _Rows(Generic[R]):
 class Table(_Rows[R]):
     """The records of one type, read like a dict from keys to records.
 
-    A key of several fields is a tuple. A lookup also takes dates, times, UUIDs, decimals and the scalars of numpy.
+    A key of several fields is a tuple, or the dict or object by which another record refers to it. A lookup also
+    takes dates, times, UUIDs, decimals and the scalars of numpy.
     Each record is a new dict, which the caller may change. An `ip` or a `network` is an object of `ipaddress`.
 
     The table of a `Consumer` follows the dataset, and that of a `State` stays at its version. Each call and
@@ -174,6 +185,24 @@ class Table(_Rows[R]):
         if isinstance(keys, str | bytes | Address):
             raise TypeError(f"expected several keys, found {keys!r}: pass a list, or call `get`")
         return read_selected(_native.State.get_many, self._read(), self.name, list(keys), self._selection)
+
+    def follow(self, record: R, field: str, *, select: Names | type = ()) -> Any:
+        """Returns the record that a field of `record` refers to, or `None` for a null or dangling reference.
+
+        The result has a list for each list on the way, so a list of references gives a list of records. Use the table
+        of a `State` if both records must come from the same version.
+
+        Args:
+            record: A record of this table, as a dict or an object.
+            field: A dotted name, also through lists. The schema must declare the field as a reference.
+            select: The fields or the class of the result, as for `Table.select`. Default: a dict with all fields.
+        """
+        state = self._read()
+        target, steps, parts = state.reference(self.name, field, self._selection)
+        selection = selection_of(state, target, select, ()) if select else None
+        return _references.follow(
+            record, steps, parts, lambda key: read_selected(_native.State.get, state, target, key, selection)
+        )
 
     @overload
     def find(self, *filters: str, sort: Names = (), limit: int | None = None) -> list[R]: ...

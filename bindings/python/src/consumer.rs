@@ -42,6 +42,8 @@ struct Options {
     part: Option<(u32, u32)>,
     partial_types: Vec<String>,
     indexes: Vec<Definition>,
+    /// The types of `track_references`, each with the references that it leaves out.
+    tracked: Vec<(String, Vec<String>)>,
     required_fields: BTreeMap<String, BTreeMap<String, String>>,
     required_members: Vec<(String, crate::classes::MemberPaths)>,
     /// The fields without whose values `require` refuses a version, each after its type.
@@ -70,6 +72,7 @@ impl Options {
             types: (!self.types.is_empty()).then_some(self.types),
             part: self.part.map(|(index, count)| (index, count, self.partial_types)),
             indexes: self.indexes.iter().map(Definition::parse).collect::<Result<_>>()?,
+            tracked: self.tracked,
             pinned: self.version.map(Version),
             wait: Some(seconds(self.wait.unwrap_or(0.0))),
             poll: Some(seconds(self.poll)),

@@ -79,6 +79,11 @@ fn files() -> MutexGuard<'static, Files> {
     FILES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Returns the states that Python can read.
+pub(crate) fn readable_states() -> Vec<Arc<hollowcast::State>> {
+    files().states().collect()
+}
+
 /// Notes that this process is about to open files in a state directory.
 pub(crate) fn note_directory(_: Python<'_>, directory: Option<PathBuf>) {
     files().directories.extend(directory);

@@ -1,18 +1,21 @@
-//! Declares indexes, and searches in them.
+//! Declares indexes, and walks one of them. Unlike a search, that finds a record once for each key that matches.
 
+use std::ops;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use hollowcast::State;
 use hollowcast::dynamic::KeyValue;
 use hollowcast::internal::state::DeclaredIndex;
-use hollowcast::schema::{Logical, Schema, StructIndex, Type};
+use hollowcast::schema::{Logical, Schema};
 use hollowcast::state::{Index, IndexError, IndexField, IndexValue, IntervalIndex, Row};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 
-use crate::dicts::value_type;
 use crate::error::{Failure, Result};
 use crate::key;
+use crate::references::label_at;
+
+type Key<'k> = &'k [IndexValue<'k>];
 
 /// A `hollowcast.IndexDefinition`.
 #[derive(FromPyObject)]
@@ -64,13 +67,13 @@ impl<'s> Declared<'s> {
         }
     }
 
-    /// Answers a question. `structure` is that of the records.
+    /// Answers a question.
     pub(crate) fn rows(
         self,
-        (schema, structure): (&Schema, StructIndex),
+        schema: &Schema,
         Question(method, key, end, is_reverse, limit): &Question<'_>,
     ) -> Result<Vec<Row<'s>>> {
-        let (key, end) = (self.as_stored(schema, structure, key)?, self.as_stored(schema, structure, end)?);
+        let (key, end) = (self.as_stored(schema, key)?, self.as_stored(schema, end)?);
         let (key, end, limit) = (values(&key)?, values(&end)?, limit.unwrap_or(usize::MAX));
         let directed = |rows: &mut dyn DoubleEndedIterator<Item = Row<'s>>| -> Vec<Row<'s>> {
             if *is_reverse { rows.rev().take(limit).collect() } else { rows.take(limit).collect() }
@@ -82,8 +85,7 @@ impl<'s> Declared<'s> {
                 index.starting_with(&key).map(|mut rows| directed(&mut rows))
             }
             (Self::Keys(index), ..) => {
-                let from = if key.is_empty() { Unbounded } else { Included(&key[..]) };
-                let to = if end.is_empty() { Unbounded } else { Excluded(&end[..]) };
+                let (from, to) = bounds(&key, &end);
                 index.range(from, to).map(|mut rows| directed(&mut rows))
             }
             (Self::Intervals(index), "get", [equal @ .., value]) => {
@@ -103,15 +105,17 @@ impl<'s> Declared<'s> {
     }
 
     /// Returns the values of a key, each in the form that its field stores. The library parses texts.
-    fn as_stored<'py>(
+    pub(crate) fn as_stored<'py>(
         self,
         schema: &Schema,
-        structure: StructIndex,
         key: &Bound<'py, PyAny>,
     ) -> PyResult<Vec<Bound<'py, PyAny>>> {
         let (fields, mut values) = (self.fields(), key::fields(key));
         for (at, (value, field)) in values.iter_mut().zip(fields).enumerate() {
-            let label = match label_at(schema, structure, field.name()) {
+            if !key::may_need_conversion(value, field.value_type()) {
+                continue;
+            }
+            let label = match label_at(schema, self.type_name(), field.name()) {
                 Some(Logical::Network) if matches!(self, Self::Intervals(_)) && at + 1 == fields.len() => {
                     Some(&Logical::Ip)
                 }
@@ -130,19 +134,13 @@ impl<'s> Declared<'s> {
     }
 }
 
-/// Returns the logical type of the field with a dotted name.
-fn label_at<'s>(schema: &'s Schema, structure: StructIndex, path: &str) -> Option<&'s Logical> {
-    let parent = schema.structure(structure);
-    parent.fields.iter().find_map(|field| match path.strip_prefix(field.shown_name())? {
-        "" => schema.logical(parent, field),
-        rest => match value_type(schema, field).innermost() {
-            Type::Struct(inner) => label_at(schema, *inner, rest.strip_prefix('.')?),
-            _ => None,
-        },
-    })
+/// Returns the bounds of a range that leaves out its end. A bound without values is none.
+pub(crate) fn bounds<'k>(start: Key<'k>, stop: Key<'k>) -> (ops::Bound<Key<'k>>, ops::Bound<Key<'k>>) {
+    let start = if start.is_empty() { Unbounded } else { Included(start) };
+    (start, if stop.is_empty() { Unbounded } else { Excluded(stop) })
 }
 
-fn values<'v>(objects: &'v [Bound<'_, PyAny>]) -> PyResult<Vec<IndexValue<'v>>> {
+pub(crate) fn values<'v>(objects: &'v [Bound<'_, PyAny>]) -> PyResult<Vec<IndexValue<'v>>> {
     let value = |object: &'v Bound<'_, PyAny>| match key::value_from_python(object) {
         Some(KeyValue::Bool(value)) => Ok(IndexValue::Bool(value)),
         Some(KeyValue::Integer(value)) => Ok(IndexValue::Int(value)),

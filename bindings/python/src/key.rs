@@ -10,8 +10,8 @@ use pyo3::IntoPyObjectExt;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyString, PyTuple};
 
-use crate::addresses;
 use crate::dicts::value_type;
+use crate::{addresses, references};
 
 /// Returns the value of a key field, or `None` if no key can contain such an object.
 pub(crate) fn value_from_python<'k>(value: &'k Bound<'_, PyAny>) -> Option<KeyValue<'k>> {
@@ -64,12 +64,21 @@ pub(crate) fn stored_fields<'s>(
 }
 
 /// Returns the fields of a key as they are stored: a date as its text, and a text in the one spelling of its logical type.
+///
+/// The key can also be a composite reference.
 pub(crate) fn as_stored<'py>(
     key: &Bound<'py, PyAny>,
     schema: &Schema,
     record: &RecordType,
 ) -> PyResult<Vec<Bound<'py, PyAny>>> {
-    let (py, mut fields) = (key.py(), fields(key));
+    let py = key.py();
+    // Only a key of several fields is held in a struct.
+    let mut fields = if record.key.len() > 1 && !key.is_instance_of::<PyTuple>() {
+        let arguments = (key, references::key_names(schema, record));
+        fields(&py.import("hollowcast._references")?.call_method1("held_key", arguments)?)
+    } else {
+        fields(key)
+    };
     for (value, (stored, label)) in fields.iter_mut().zip(stored_fields(schema, record)) {
         convert(value, schema, &stored, label)?;
         if let (Some(label), Some(KeyValue::Text(text))) = (label, value_from_python(value))
@@ -88,14 +97,18 @@ pub(crate) fn convert(
     stored: &Type,
     label: Option<&Logical>,
 ) -> PyResult<()> {
-    // A bool of numpy 2.2 or older also passes as an integer.
-    let may_need_conversion = matches!(stored, Type::Text | Type::Bool) || value_from_python(value).is_none();
-    if may_need_conversion && !value.is_instance_of::<PyString>() {
+    if may_need_conversion(value, stored) {
         let arguments =
             (&*value, schema.type_name(stored), label.map(Logical::to_string).unwrap_or_default());
         *value = value.py().import("hollowcast._values")?.call_method1("key_field", arguments)?;
     }
     Ok(())
+}
+
+pub(crate) fn may_need_conversion(value: &Bound<'_, PyAny>, stored: &Type) -> bool {
+    // A bool of numpy 2.2 or older also passes as an integer.
+    !value.is_instance_of::<PyString>()
+        && (matches!(stored, Type::Text | Type::Bool) || value_from_python(value).is_none())
 }
 
 /// Returns the label of each key field that holds addresses or networks. A type that the schema lacks has none.

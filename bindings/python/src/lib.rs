@@ -8,6 +8,7 @@ mod acceptance;
 mod addresses;
 mod classes;
 mod consumer;
+mod derived;
 mod description;
 mod descriptors;
 mod dicts;
@@ -26,6 +27,8 @@ mod notes;
 mod operator;
 mod outcome;
 mod publish;
+mod references;
+mod search;
 mod selection;
 mod state;
 mod stream;
@@ -42,6 +45,7 @@ mod _native {
     use crate::{
         acceptance::{Candidates, Verdict},
         consumer::{Consumer, expect_end, metrics},
+        derived::take_unused_values,
         description::newest_schema,
         driver::Driver,
         embedded::{call_before_fork, leave_at_exit},

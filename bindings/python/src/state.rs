@@ -19,10 +19,12 @@ use crate::acceptance::is_unfilled;
 use crate::error::{Failure, Result};
 use crate::fork::Reading;
 use crate::indexes::{Declared, Question};
-use crate::key;
+use crate::references::{self, Reference};
+use crate::search::{self, Term};
 use crate::selection::{CompiledSelection, RecordMaker, Selection, positions, structure_of};
 use crate::stream::Batches;
 use crate::threads::compute;
+use crate::{derived, key};
 
 /// The number of records in a batch of Arrow.
 const BATCH_RECORDS: usize = 1 << 15;
@@ -34,7 +36,7 @@ type Objects<'py> = Vec<Bound<'py, PyAny>>;
 /// The arguments of `Table.find`.
 #[derive(FromPyObject)]
 #[pyo3(from_item_all)]
-struct Search {
+struct Find {
     filters: Vec<String>,
     select: Vec<String>,
     sort: Vec<String>,
@@ -60,6 +62,10 @@ impl State {
 
     fn unfilled_fields(&self) -> Vec<String> {
         self.state.unfilled_fields()
+    }
+
+    fn derived(&self, py: Python<'_>) -> Option<Py<PyAny>> {
+        derived::value_of(py, &self.state)
     }
 
     /// Describes the schema as JSON.
@@ -103,6 +109,26 @@ impl State {
             Some(Ok(part)) => Ok(part.index()),
             _ => self.refuse_key(name, key),
         }
+    }
+
+    /// Describes the reference with a dotted name, in the records of a selection.
+    fn reference(
+        &self,
+        py: Python<'_>,
+        name: &str,
+        path: &str,
+        selection: Option<&Selection>,
+    ) -> Result<Reference<'_>> {
+        let schema = self.state.schema();
+        let (target, mut steps, parts) =
+            references::describe(schema, schema.record_type(self.index(name)?), path)?;
+        // Even a null reference fails without its type.
+        self.table(target)?;
+        if let Some(selection) = selection.filter(|_| steps[0].may_be_absent) {
+            let selected = selection.compiled(py, &self.reading.dicts, &self.state, self.table(name)?)?;
+            steps[0].may_be_absent = selected.fields.iter().any(|field| field == steps[0].name);
+        }
+        Ok((target, steps, parts))
     }
 
     /// Fails if the type lacks a selected field.
@@ -199,7 +225,7 @@ impl State {
         &self,
         py: Python<'py>,
         name: &str,
-        search: Search,
+        search: Find,
         selection: Option<&Selection>,
     ) -> Result<Vec<Bound<'py, PyAny>>> {
         let (table, dicts) = (self.table(name)?, &*self.reading.dicts);
@@ -216,7 +242,7 @@ impl State {
         Ok(Declared::named(&self.state, index)?.type_name())
     }
 
-    fn search<'py>(
+    fn walk<'py>(
         &self,
         py: Python<'py>,
         index: &str,
@@ -224,16 +250,32 @@ impl State {
         selection: Option<&Selection>,
     ) -> Result<Vec<Bound<'py, PyAny>>> {
         let index = Declared::named(&self.state, index)?;
-        let (schema, table) = (self.state.schema(), self.table(index.type_name())?);
-        let rows = index.rows((schema, structure_of(schema, table)), &question)?;
-        self.maker(py, table, selection)?.make_all(py, &rows)
+        let rows = index.rows(self.state.schema(), &question)?;
+        self.maker(py, self.table(index.type_name())?, selection)?.make_all(py, &rows)
+    }
+
+    fn search<'py>(
+        &self,
+        py: Python<'py>,
+        name: &str,
+        terms: Vec<Term<'py>>,
+        limit: Option<usize>,
+        selection: Option<&Selection>,
+    ) -> Result<Vec<Bound<'py, PyAny>>> {
+        let rows = search::build(&self.state, name, &terms)?.rows()?;
+        let rows: Vec<_> = rows.take(limit.unwrap_or(usize::MAX)).collect();
+        self.maker(py, self.table(name)?, selection)?.make_all(py, &rows)
+    }
+
+    fn count_matches(&self, name: &str, terms: Vec<Term<'_>>) -> Result<u64> {
+        Ok(search::build(&self.state, name, &terms)?.count())
     }
 
     fn batches(
         &self,
         py: Python<'_>,
         name: &str,
-        search: Search,
+        search: Find,
         selection: Option<&Selection>,
     ) -> Result<Batches> {
         let fields = match selection {
@@ -259,9 +301,15 @@ impl State {
     }
 
     /// Returns the keys that were added, removed and changed since `previous`.
-    fn changed_keys<'py>(&self, py: Python<'py>, name: &str, previous: &Self) -> Result<[Objects<'py>; 3]> {
+    fn changed_keys<'py>(
+        &self,
+        py: Python<'py>,
+        name: &str,
+        previous: &Self,
+        is_deep: bool,
+    ) -> Result<[Objects<'py>; 3]> {
         let change = StateChange { previous: Arc::clone(&previous.state), state: Arc::clone(&self.state) };
-        let keys = py.detach(|| change.keys(name))?;
+        let keys = py.detach(|| if is_deep { change.deep_keys(name) } else { change.keys(name) })?;
         let convert = |keys: &[_], holder: &Self| {
             let labels = key::address_labels(holder.state.schema(), name);
             keys.iter().map(|key| key::to_python(py, key, &labels)).collect::<PyResult<_>>()
@@ -368,7 +416,7 @@ impl State {
         Query::new(&self.state, self.index(name)?, &conditions).map_err(Failure::of)
     }
 
-    fn sorted_query(&self, name: &str, search: &Search) -> Result<Query<'_>> {
+    fn sorted_query(&self, name: &str, search: &Find) -> Result<Query<'_>> {
         let query = self.query(name, &search.filters)?.sort_by(&search.sort).map_err(Failure::of)?;
         Ok(query.limit(search.limit.unwrap_or(usize::MAX)))
     }

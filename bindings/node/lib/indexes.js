@@ -1,0 +1,126 @@
+"use strict";
+
+const { addon } = require("./addon.js");
+const { boundForm, searchedForm } = require("./addresses.js");
+const { iterate } = require("./cursor.js");
+const { storerOf } = require("./logical.js");
+const { isReverse } = require("./options.js");
+const { Selections } = require("./selections.js");
+const { Table } = require("./table.js");
+
+class Index {
+  #held;
+  #position;
+  #name;
+  #store;
+  #storeBound;
+  #records;
+  /** @type {Selections<Index>} */
+  #selections;
+
+  /**
+   * @param {import("./held.js").Held} held
+   * @param {number} position
+   * @param {Table} table decides which fields the records have
+   */
+  constructor(held, position, table) {
+    const { name, type, fields } = held.description.indexes[position];
+    const members = fields.map((field) => memberAt(held, type, field));
+    this.type = type;
+    this.#held = held;
+    this.#position = position;
+    this.#name = name;
+    this.#store = storerOf(members.map(searchedForm)) ?? ((key) => key);
+    this.#storeBound = storerOf(members.map(boundForm)) ?? ((key) => key);
+    this.#records = Table.projection(table);
+    this.#selections = new Selections((names) => new Index(held, position, table.select(names)));
+  }
+
+  /** @param {unknown[]} names */
+  select(...names) {
+    return this.#selections.get(names);
+  }
+
+  /**
+   * @param {unknown} key
+   * @param {import("../index.js").ScanOptions} [options]
+   */
+  get(key, options) {
+    if (options !== undefined && isReverse(options)) {
+      const [last] = this.find(key, options);
+      return last;
+    }
+    return this.#records.record(addon.first(this.#held.handle, this.#position, this.#store(key), this.#records.handle));
+  }
+
+  /**
+   * @param {unknown} key
+   * @param {import("../index.js").ScanOptions} [options]
+   */
+  find(key, options) {
+    return this.#walk("equal", [key], options);
+  }
+
+  /**
+   * @param {unknown} key
+   * @param {import("../index.js").ScanOptions} [options]
+   */
+  startingWith(key = [], options = undefined) {
+    return this.#walk("startingWith", [key], options);
+  }
+
+  /**
+   * @param {unknown} from
+   * @param {unknown} to
+   * @param {import("../index.js").ScanOptions} [options]
+   */
+  range(from = [], to = [], options = undefined) {
+    return this.#walk("range", [from, to], options);
+  }
+
+  /**
+   * @param {string} method
+   * @param {unknown[]} keys
+   * @param {import("../index.js").ScanOptions} [options]
+   */
+  #walk(method, keys, options) {
+    const reverse = isReverse(options);
+    return iterate(addon.walk(this.#held.handle, Index.term(this, method, keys), reverse), this.#records);
+  }
+
+  /**
+   * Puts a condition as the addon needs it.
+   * @param {Index} index
+   * @param {string} method
+   * @param {unknown[]} keys
+   * @returns {import("./addon.js").Term}
+   */
+  static term(index, method, keys) {
+    const store = method === "range" ? index.#storeBound : index.#store;
+    /** @type {import("./addon.js").Term} */
+    const term = [method, index.#name];
+    // A search runs later, when the program may have changed its array.
+    for (const key of keys) term.push(store(Array.isArray(key) ? [...key] : key));
+    return term;
+  }
+}
+
+/**
+ * Returns the field at the end of a dotted name, which can follow references.
+ * @param {import("./held.js").Held} held
+ * @param {string} type
+ * @param {string} name
+ * @returns {import("./schema.js").Member | undefined}
+ */
+function memberAt(held, type, name) {
+  const struct = held.description.tables.find((table) => table.name === type)?.struct;
+  if (struct === undefined) return undefined;
+  let member = held.schema.path(struct, name)?.at(-1);
+  for (let dot = name.indexOf("."); member === undefined && dot >= 0; dot = name.indexOf(".", dot + 1)) {
+    const target = held.schema.path(struct, name.slice(0, dot))?.at(-1)?.references;
+    if (target) member = memberAt(held, target, name.slice(dot + 1));
+  }
+  return member;
+}
+
+module.exports = { Index };
