@@ -56,6 +56,10 @@ impl StoredRules {
             let rules = revision.iter().flat_map(|revision| &revision.rules);
             (self.validators, self.seal) = (rules.map(compile).collect::<Result<_>>()?, seal);
         }
+        let sealed = newest.manifest.as_ref().and_then(|manifest| Seal::of_tags(&manifest.tags));
+        if sealed.is_some_and(|(sealed, is_checked)| is_checked && Some(sealed) == seal) {
+            self.validators.iter().for_each(|validator| validator.note_passed(&newest.state));
+        }
         self.are_obeyed = true;
         Ok(())
     }

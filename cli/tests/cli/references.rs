@@ -53,6 +53,28 @@ fn a_stored_check_is_not_escaped_by_replacing_the_type() {
     publish(&sandbox, &[&["--drop-type", "Order"], &both[..]].concat()).succeeds();
 }
 
+/// Only a version that the same rules have checked spares a new process the check of all references.
+#[test]
+fn a_stored_check_finds_what_it_has_not_seen() {
+    let sandbox = shop();
+    sandbox.run("publish", &["--reference", "Order.shop=Shop"]).succeeds();
+    let set = |key, value| sandbox.run("set", &[key, value, "--type", "Order"]);
+    set("1", "shop=5").succeeds();
+    sandbox.run("rules", &["--no-dangling"]).succeeds();
+    set("2", "code=a").fails(3, &["leads to no record of Shop", "1 to 5"]);
+    set("1", "shop=7").succeeds();
+    set("2", "shop=5").fails(3, &["leads to no record of Shop", "2 to 5"]);
+    sandbox.run("delete", &["7", "--type", "Shop"]).fails(3, &["this version removes"]);
+    // A type that is stated anew has no list of removed records.
+    let shops = format!("Shop={}", sandbox.file("others.csv", "id\n6\n8\n9\n").display());
+    sandbox
+        .run("publish", &[&shops, "--drop-type", "Shop", "--key", "Shop=id", "--allow-shrink"])
+        .fails(3, &["stored rule no-dangling", "1 to 7"]);
+    sandbox.run("publish", &["--reference", "Order.parent=Shop"]).fails(3, &["2 to 1"]);
+    sandbox.run("delete", &["7", "--type", "Shop", "--skip-rules", "--message", "closed"]).succeeds();
+    set("2", "code=b").fails(3, &["leads to no record of Shop", "1 to 7"]);
+}
+
 #[test]
 fn a_new_field_without_values_makes_a_version() {
     let (sandbox, wider) = (Sandbox::new(), Sandbox::new());

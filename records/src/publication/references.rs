@@ -1,5 +1,6 @@
 //! References that a user declares for an inferred schema.
 
+use std::collections::HashMap;
 use std::fmt;
 use std::str::FromStr;
 
@@ -155,14 +156,12 @@ pub(super) fn has_references(schema: &Schema) -> bool {
 
 /// Describes the references of `before` whose fields remain in `after` without them.
 pub(super) fn lost_references(before: &Schema, after: &Schema) -> Vec<String> {
-    // A field that may be null is a group, whose value has the reference.
-    let is_below = |name: &str, other: &str| {
-        name.strip_prefix(other).is_some_and(|rest| rest.is_empty() || rest == ".value")
-    };
+    let remaining: HashMap<_, _> = fields(after).collect();
     let lost = fields(before).filter_map(|(name, target)| {
+        // A field that may be null is a group, whose value has the reference.
         let (target, name) = (target?, name.strip_suffix(".value").unwrap_or(&name));
-        let same: Vec<_> =
-            fields(after).filter(|(other, _)| is_below(other, name)).map(|(_, now)| now).collect();
+        let same = [remaining.get(name), remaining.get(&format!("{name}.value"))];
+        let same: Vec<_> = same.into_iter().flatten().copied().collect();
         (!same.is_empty() && !same.contains(&Some(target))).then(|| format!("{}={target}", escaped(name)))
     });
     lost.collect()

@@ -77,6 +77,12 @@ impl<'c> Candidate<'c> {
         Some(self.changes.types[index].counts.removed)
     }
 
+    /// Tells whether the changes name each removed record. They do not if a type with records is stated anew.
+    pub(super) fn lists_all_removals(&self) -> bool {
+        let records = |state: &State| state.tables().iter().map(|table| table.len()).sum::<u64>();
+        records(&self.changes.parent) == records(self.before)
+    }
+
     /// Returns how many of the previous `records` of a table are changed or removed.
     pub(in crate::producer) fn replaced_count(&self, index: usize, records: u64) -> u64 {
         let counts = self.changes.types[index].counts;

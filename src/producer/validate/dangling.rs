@@ -18,8 +18,9 @@ use crate::wire::{KeyPlan, ReferencePlan, StructReader, WireError, key_text};
 ///
 /// Null references are allowed, and so are references to types that the dataset does not have.
 ///
-/// The first cycle of a producer checks all references. Later cycles check only changed records and, if referenced records were removed, all
-/// records of the types that reference them.
+/// The first cycle of a producer checks all references, unless this is a stored rule that has checked the previous
+/// version. Other cycles check only changed records and, if referenced records were removed, all records of the types
+/// that reference them.
 #[derive(Debug, Default)]
 pub struct DanglingReferences {
     passed: Mutex<Option<Passed>>,
@@ -39,15 +40,19 @@ impl Validator for DanglingReferences {
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
         let (before, after) = (candidate.before(), candidate.after());
-        let is_clean = before.is_empty() || self.has_passed(before, after);
+        let is_clean = before.is_empty() || self.has_passed(before, after) && candidate.lists_all_removals();
         let search = Search::new(candidate);
         let types = 0..after.tables().len();
         let findings: Vec<Finding> = types.flat_map(|index| search.findings(index, is_clean)).collect();
         if findings.is_empty() {
-            let passed = Passed { fingerprint: after.fingerprint(), schema: Arc::clone(after.schema()) };
-            *self.passed.lock().unwrap_or_else(PoisonError::into_inner) = Some(passed);
+            self.note_passed(after);
         }
         findings
+    }
+
+    fn note_passed(&self, newest: &State) {
+        let passed = Passed { fingerprint: newest.fingerprint(), schema: Arc::clone(newest.schema()) };
+        *self.passed.lock().unwrap_or_else(PoisonError::into_inner) = Some(passed);
     }
 }
 
@@ -84,8 +89,9 @@ impl<'c> Search<'c> {
         let schema = candidate.after().schema();
         let types = (0..schema.types().len()).map(|index| TypeIndex(index as u32));
         let plans: Vec<_> = types.clone().map(|index| ReferencePlan::all(schema, index)).collect();
-        let is_target = |index| plans.iter().flat_map(ReferencePlan::held).any(|held| held.target == index);
-        let removed = types.map(|index| match is_target(index) {
+        let targets: HashSet<_> =
+            plans.iter().flat_map(ReferencePlan::held).map(|held| held.target.0).collect();
+        let removed = types.map(|index| match targets.contains(&index.0) {
             true => removed_keys(candidate, index.0 as usize),
             false => HashSet::new(),
         });
