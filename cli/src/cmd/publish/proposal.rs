@@ -15,9 +15,6 @@ use super::Publish;
 use crate::arguments::Common;
 use crate::output::redacted;
 
-/// A larger file gets no proposal, because reading it several times would delay the error.
-const MAX_FILE_BYTES: u64 = 64 << 20;
-
 /// Number of characters that are shown of the first record.
 const SHOWN_CHARACTERS: usize = 160;
 
@@ -60,7 +57,7 @@ impl Publish {
         // A stream cannot be read again. The path may lead into an archive.
         let stored = file.value.ancestors().find_map(|path| path.metadata().ok())?;
         let is_inferred = self.schema.is_none() && self.declare.is_none();
-        if !is_inferred || common.json || !stored.is_file() || stored.len() > MAX_FILE_BYTES {
+        if !is_inferred || common.json || !stored.is_file() {
             return None;
         }
         let options = common.borrowed_store_options();

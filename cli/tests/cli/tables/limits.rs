@@ -29,6 +29,19 @@ mod busy {
         first("1.csv", format!("id,{}\n1,\n", "a".repeat(1025)), &[]).1.fails(3, &["at most 1024 bytes"]);
     }
 
+    /// A suggested command is tried on the whole file, so its limit applies to the decompressed bytes.
+    #[test]
+    fn a_file_that_expands_beyond_the_limit_gets_no_command() {
+        for (mebibytes, has_command) in [(1, true), (64, false)] {
+            let spaces = gzip(&vec![b' '; 1 << 20]).repeat(mebibytes);
+            let sandbox = crate::support::Sandbox::new();
+            sandbox.file("1.json.gz", [gzip(br#"[{"id":1},{"id":2}]"#), spaces].concat());
+            let path = sandbox.folder().join("1.json.gz");
+            let refused = sandbox.run("publish", &[path.to_str().unwrap()]);
+            assert_eq!(refused.stderr.contains("the command below"), has_command, "{}", refused.stderr);
+        }
+    }
+
     /// Each optional number is a group, whose unused plan was as wide as the record: 640 MB in all.
     #[cfg(target_os = "linux")]
     #[test]

@@ -4,9 +4,28 @@ use proptest::prelude::*;
 use serde_json::{Map, Value, json};
 
 use super::{Format, encoded, inferred, observed, source_of};
-use crate::ingest::TextOptions;
+use crate::ingest::{Suggestion, TextOptions};
 
 const TEXT: &str = r#"[\\"{}\[\],:é\n a]{0,6}"#;
+
+/// The search for the path read a whole document, so a refusal took minutes if that had gigabytes.
+#[test]
+fn a_suggestion_reads_only_the_beginning_of_a_document() {
+    // Each element has 16 bytes with its comma. The syntax error at the end would prevent any suggestion.
+    let text = format!(r#"{{"n":1,"items":[{}?"#, r#"{"id":12345678},"#.repeat(70_000));
+    let source = source_of(Format::Json, text.as_bytes());
+    assert!(Suggestion::of(&source).is_none());
+    let advice = Suggestion::of_beginning(&source, 1 << 20).unwrap().advice.to_string();
+    assert!(
+        advice.contains("`items` (at least 65536)") && advice.ends_with("first 1 MiB were examined"),
+        "{advice}"
+    );
+    // The limit may fall on any byte.
+    for bytes in 64..96 {
+        let advice = Suggestion::of_beginning(&source, bytes).unwrap().advice.to_string();
+        assert!(advice.contains("`items` (at least"), "{bytes}: {advice}");
+    }
+}
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]

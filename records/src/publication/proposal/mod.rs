@@ -31,6 +31,9 @@ const MAX_ATTEMPTS: usize = 12;
 /// A file with more records gets no proposal, which bounds time and memory.
 const MAX_RECORDS: usize = 500_000;
 
+/// A file with more bytes, once it is decompressed, gets no proposal: reading it several times would delay the error.
+const MAX_BYTES: u64 = 64 << 20;
+
 /// Number of skipped parts of a file that a proposal names.
 const SHOWN: usize = 10;
 
@@ -61,6 +64,9 @@ impl Proposal {
     pub fn find(mut given: Attempt, open: Open<'_>) -> Option<Self> {
         let sources = given.sources(open).ok()?;
         let first = sources.first().filter(|first| first.value.format() != Format::Parquet)?;
+        sources
+            .iter()
+            .try_fold(MAX_BYTES, |left, source| left.checked_sub(source.value.plain_size(left + 1)?))?;
         if given.options.type_name.is_none() && first.type_name.is_none() {
             given.advise(Advice::Term(Term::Type("Item".to_owned())));
         } else if given.options.no_key || !given.key().is_empty() {

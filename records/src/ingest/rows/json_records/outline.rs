@@ -107,43 +107,36 @@ pub(super) struct Outline {
 }
 
 impl Outline {
-    /// Reads the next value.
+    /// Reads the next value, as far as the limit of the scanner allows.
     pub(super) fn read(scanner: &mut Scanner<'_>, key: &[String], level: usize) -> Result<Self, InputError> {
         let Some(mut container) = (if level < LEVELS { scanner.enter()? } else { None }) else {
             return scanner.pass_value(None).map(|()| Self::default());
         };
-        let (mut entries, mut key_holder) = (Entries::default(), None);
-        while scanner.next_in(&mut container)? {
-            let kind = scanner.peek()?.and_then(kind);
-            let name = || scanner.name_in(&container).chars().take(NAME_LENGTH).collect::<String>();
-            entries.kinds.extend(kind);
-            if kind.is_some_and(|kind| kind != b'{') && entries.other_than_objects.len() < SHOWN {
-                entries.other_than_objects.push(name());
-            }
-            if container.count > SAMPLE {
-                scanner.pass_value(None)?;
-                continue;
-            }
-            let name = name();
-            let inner = Self::read(scanner, key, level + 1)?;
-            if kind == Some(b'{') && !key.is_empty() && key.iter().all(|column| inner.names.contains(column))
-            {
-                key_holder.get_or_insert_with(|| name.clone());
-            }
-            entries.names.extend(inner.names.iter().cloned());
-            entries.first.push((name, inner));
+        let mut entries = Entries::default();
+        match entries.read(scanner, &mut container, key, level) {
+            Err(error) if !scanner.is_at_limit() => return Err(error),
+            _ => {}
         }
         let mut candidates = entries.candidates(&container, key, level == 0);
         candidates.sort_by_key(|it| {
             Reverse((it.has_key, it.count.max(it.grouped) * if it.is_table { 8 } else { 1 }))
         });
         candidates.truncate(SHOWN);
+        for own in candidates.iter_mut().filter(|it| it.path.is_empty() || it.path.starts_with(".*")) {
+            own.has_more |= scanner.is_at_limit();
+        }
         let has_only_objects = entries.kinds.iter().all(|kind| *kind == b'{');
         let names = match container.is_object {
             true => entries.first.into_iter().map(|(name, _)| name).collect(),
             false => entries.names.into_iter().take(SAMPLE as usize).collect(),
         };
-        Ok(Self { candidates, names, count: container.count, has_only_objects, key_holder })
+        Ok(Self {
+            candidates,
+            names,
+            count: container.count,
+            has_only_objects,
+            key_holder: entries.key_holder,
+        })
     }
 }
 
@@ -153,12 +146,46 @@ struct Entries {
     first: Vec<(String, Outline)>,
     /// The names inside the first ones.
     names: HashSet<String>,
-    kinds: HashSet<u8>,
+    /// Each [`kind`] once.
+    kinds: Vec<u8>,
     /// The names of the first few that are neither objects nor null.
     other_than_objects: Vec<String>,
+    /// The first one that has the columns of the key.
+    key_holder: Option<String>,
 }
 
 impl Entries {
+    /// Reads up to the end of a container that the scanner has entered.
+    fn read(
+        &mut self,
+        scanner: &mut Scanner<'_>,
+        container: &mut Container,
+        key: &[String],
+        level: usize,
+    ) -> Result<(), InputError> {
+        while scanner.next_in(container)? {
+            let kind = scanner.peek()?.and_then(kind);
+            let name = || scanner.name_in(container).chars().take(NAME_LENGTH).collect::<String>();
+            self.kinds.extend(kind.filter(|kind| !self.kinds.contains(kind)));
+            if kind.is_some_and(|kind| kind != b'{') && self.other_than_objects.len() < SHOWN {
+                self.other_than_objects.push(name());
+            }
+            if container.count > SAMPLE {
+                scanner.pass_value(None)?;
+                continue;
+            }
+            let name = name();
+            let inner = Outline::read(scanner, key, level + 1)?;
+            if kind == Some(b'{') && !key.is_empty() && key.iter().all(|column| inner.names.contains(column))
+            {
+                self.key_holder.get_or_insert_with(|| name.clone());
+            }
+            self.names.extend(inner.names.iter().cloned());
+            self.first.push((name, inner));
+        }
+        Ok(())
+    }
+
     /// Returns the container or the candidates in it. Of similar entries, no single one is offered, because the others would be lost.
     fn candidates(&self, container: &Container, key: &[String], is_root: bool) -> Vec<Candidate> {
         let Container { is_object, count } = *container;
@@ -291,7 +318,7 @@ impl Entries {
     }
 
     fn are_all(&self, kind: u8) -> bool {
-        self.kinds.len() == 1 && self.kinds.contains(&kind)
+        self.kinds == [kind]
     }
 
     fn are_containers_without_key(&self) -> bool {

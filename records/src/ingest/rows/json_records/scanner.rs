@@ -3,7 +3,7 @@
 //! It checks the syntax of the arrays and objects that it enters. In other values, it only matches brackets and quotes. `serde_json` can neither pause
 //! inside a document nor tell the line of a value.
 
-use std::io::{BufRead, BufReader, Read};
+use std::io::{BufRead, BufReader, Read, Take};
 
 use crate::ingest::bytes::{BytesRead, Fault, InputError};
 use crate::ingest::rows::Source;
@@ -12,7 +12,7 @@ use crate::ingest::rows::json_lines::MAX_LINE;
 /// A position in a stream of JSON.
 pub(super) struct Scanner<'a> {
     pub(super) source: &'a Source,
-    text: BufReader<Box<dyn Read + Send + 'a>>,
+    text: BufReader<Take<Box<dyn Read + Send + 'a>>>,
     /// From 1.
     pub(super) line: u64,
     /// Number of bytes before the position in its line.
@@ -30,16 +30,28 @@ pub(super) struct Container {
 
 impl<'a> Scanner<'a> {
     pub(super) fn new(source: &'a Source, bytes_read: &'a BytesRead<'a>) -> Result<Self, InputError> {
-        let text = BufReader::with_capacity(source.chunk_bytes(), source.read_text(bytes_read)?);
+        let text =
+            BufReader::with_capacity(source.chunk_bytes(), source.read_text(bytes_read)?.take(u64::MAX));
         Ok(Self { source, text, line: 1, column: 0, written_name: Vec::new() })
+    }
+
+    /// Lets the text of a new scanner end after so many bytes.
+    pub(super) fn limited_to(mut self, bytes: u64) -> Self {
+        self.text.get_mut().set_limit(bytes);
+        self
+    }
+
+    pub(super) fn is_at_limit(&self) -> bool {
+        self.text.get_ref().limit() == 0 && self.text.buffer().is_empty()
     }
 
     /// Skips whitespace, and returns the next byte.
     pub(super) fn peek(&mut self) -> Result<Option<u8>, InputError> {
         loop {
-            match self.buffer()?.first().copied() {
-                Some(b' ' | b'\t' | b'\r' | b'\n') => self.advance(1),
-                next => return Ok(next),
+            let bytes = self.buffer()?;
+            match bytes.iter().take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n')).count() {
+                0 => return Ok(bytes.first().copied()),
+                spaces => self.advance(spaces),
             }
         }
     }

@@ -8,7 +8,11 @@ use super::scanner::Scanner;
 use super::walker::A_CONTAINER;
 use super::{ENTRIES, key_field};
 use crate::ingest::bytes::InputError;
+use crate::ingest::rows::json_lines::MAX_LINE;
 use crate::ingest::rows::{AN_OBJECT, Source};
+
+/// Number of bytes of a document that are examined. A few megabytes of gzip can hold gigabytes.
+const EXAMINED_BYTES: u64 = 2 * MAX_LINE as u64;
 
 /// The place where a document most likely has its records.
 pub(crate) struct Suggestion {
@@ -26,8 +30,13 @@ pub(crate) struct Suggestion {
 impl Suggestion {
     /// Reads the first document of a source. No other reader of it may be open.
     pub(crate) fn of(source: &Source) -> Option<Self> {
+        Self::of_beginning(source, EXAMINED_BYTES)
+    }
+
+    pub(in crate::ingest) fn of_beginning(source: &Source, bytes: u64) -> Option<Self> {
         let key = &source.table().expected.key;
-        let candidates = Outline::read(&mut Scanner::new(source, &|_| {}).ok()?, key, 0).ok()?.candidates;
+        let mut scanner = Scanner::new(source, &|_| {}).ok()?.limited_to(bytes);
+        let candidates = Outline::read(&mut scanner, key, 0).ok()?.candidates;
         let (best, others) = candidates.split_first()?;
         let path = best.path();
         let place = if path == "." { "the document".to_owned() } else { format!("`{}`", escaped(path)) };
@@ -59,6 +68,9 @@ impl Suggestion {
             .filter(|other| other.is_table || (!best.is_table && other.count > 2) || other.count > best.count)
         {
             rest = rest + format!("; `{}` has {}", escaped(other.path()), other.size());
+        }
+        if scanner.is_at_limit() {
+            rest = rest + format!("; only the first {} MiB were examined", bytes >> 20);
         }
         Some(Self {
             is_likely: best.is_table || best.count >= 32,

@@ -49,6 +49,11 @@ impl Source {
         Ok(Box::new(Counted { file, meter: Meter { bytes_read: &|_| {}, stops: Arc::clone(&self.stops) } }))
     }
 
+    /// Returns the size of the decompressed content, but reads and counts at most `limit` bytes of it.
+    pub(crate) fn plain_size(&self, limit: u64) -> Option<u64> {
+        io::copy(&mut self.read(&|_| {}).ok()?.take(limit), &mut io::sink()).ok()
+    }
+
     /// Reads the content as UTF-8 without a byte order mark, and a workbook as CSV. There can be only one reader at a time.
     pub(in crate::ingest) fn read_text<'a>(
         &self,
