@@ -134,20 +134,27 @@ impl<'a> Value<'a> {
 }
 
 impl<'a> Struct<'a> {
-    fn member(self, name: &str) -> Option<&'a MemberPlan> {
-        self.plan.members.iter().find(|member| &*member.name == name)
+    /// Finds a member by its name. `likely` is its position if both records have the same schema.
+    fn member(self, name: &str, likely: usize) -> Option<&'a MemberPlan> {
+        let StructPlan { members, positions, .. } = self.plan;
+        members.get(likely).filter(|member| &*member.name == name).or_else(|| {
+            let positions =
+                positions.get_or_init(|| members.iter().map(|it| it.name.clone()).zip(0..).collect());
+            Some(&members[*positions.get(name)?])
+        })
     }
 
-    /// Returns the value of a field, or `None` for an inactive union member. A field that only `other` has reads as its default.
-    fn value(self, name: &str, other: Self) -> Result<Option<Value<'a>>, JsonError> {
-        let (holder, member, active) = match (self.member(name), other.member(name)) {
-            (Some(member), _) => (self, member, active_member(self.plan, self.reader)?),
-            (None, Some(member)) => (Self { reader: StructReader::within(&[], 0, 0), ..other }, member, None),
-            (None, None) => return Ok(None),
-        };
-        let Self { printer, reader, .. } = holder;
+    /// Returns the value of a member, or `None` for an inactive union member.
+    fn value(self, member: &'a MemberPlan) -> Result<Option<Value<'a>>, JsonError> {
+        let active = active_member(self.plan, self.reader)?;
         let is_active = member.discriminant.is_none() || member.discriminant == active;
-        Ok(is_active.then_some(Value { printer, plan: &member.value, reader }))
+        Ok(is_active.then_some(Value { printer: self.printer, plan: &member.value, reader: self.reader }))
+    }
+
+    /// Returns what a member reads as in a record whose schema lacks it.
+    fn default_of(self, member: &'a MemberPlan) -> Option<Value<'a>> {
+        let reader = StructReader::within(&[], 0, 0);
+        member.discriminant.is_none().then_some(Value { printer: self.printer, plan: &member.value, reader })
     }
 }
 
@@ -160,14 +167,24 @@ fn compare<'a>(
 ) -> Result<(), JsonError> {
     let structure = |value: Option<Value<'a>>| value.map_or(Ok(None), Value::structure);
     if let (Some(older), Some(newer)) = (structure(older)?, structure(newer)?) {
-        let removed = older.plan.members.iter().filter(|member| newer.member(&member.name).is_none());
-        for MemberPlan { name, .. } in newer.plan.members.iter().chain(removed) {
-            let (older, newer) = (older.value(name, newer)?, newer.value(name, older)?);
-            if older.zip(newer).is_some_and(|(older, newer)| older.is_same(newer)) {
-                continue;
+        let mut compare_member = |name: &str, before: Option<Value<'a>>, after: Option<Value<'a>>| {
+            if before.zip(after).is_some_and(|(before, after)| before.is_same(after)) {
+                return Ok(());
             }
-            let path = if path.is_empty() { name.to_string() } else { format!("{path}.{name}") };
-            compare(&path, older, newer, found)?;
+            let path = if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
+            compare(&path, before, after, found)
+        };
+        for (at, member) in newer.plan.members.iter().enumerate() {
+            let before = match older.member(&member.name, at) {
+                Some(same) => older.value(same)?,
+                None => newer.default_of(member),
+            };
+            compare_member(&member.name, before, newer.value(member)?)?;
+        }
+        for (at, member) in older.plan.members.iter().enumerate() {
+            if newer.member(&member.name, at).is_none() {
+                compare_member(&member.name, older.value(member)?, older.default_of(member))?;
+            }
         }
         return Ok(());
     }
@@ -309,6 +326,15 @@ mod tests {
         let other_type = schema(vec![field("a", 0, T::Float64)]);
         let one = 1.0_f64.to_bits();
         assert_eq!(differences((&small, &[1]), (&other_type, &[one])), [difference("a", "1", "1.0")]);
+    }
+
+    #[test]
+    fn fields_are_matched_by_name_wherever_they_are() {
+        let [one, other] = [["a", "b", "c"], ["c", "a", "d"]].map(|names| {
+            schema(names.iter().zip(0..).map(|(name, at)| field(name, at, T::UInt64)).collect())
+        });
+        let expected = [difference("a", "1", "9"), difference("d", "0", "4"), difference("b", "2", "0")];
+        assert_eq!(differences((&one, &[1, 2, 3]), (&other, &[3, 9, 4])), expected);
     }
 
     #[test]

@@ -1,5 +1,8 @@
 //! Compiles a schema for the printer.
 
+use std::collections::HashMap;
+use std::sync::OnceLock;
+
 use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{
     DefaultValue, EnumIndex, Field, FieldKind, Logical, Schema, StructDefinition, StructIndex, Type,
@@ -26,6 +29,8 @@ pub(super) struct StructPlan {
     pub(super) union_members: u16,
     /// In code order.
     pub(super) members: Vec<MemberPlan>,
+    /// The position of each member by its name, once a comparison has needed it.
+    pub(super) positions: OnceLock<HashMap<Box<str>, usize>>,
 }
 
 /// Prints a field.
@@ -145,6 +150,7 @@ impl StructPlan {
             name: definition.name.clone(),
             discriminant_offset: definition.discriminant_offset,
             union_members: arms.count() as u16,
+            positions: OnceLock::new(),
             members: definition
                 .fields
                 .iter()
