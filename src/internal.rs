@@ -222,6 +222,8 @@ pub mod rules {
 
 pub mod schema {
     pub use crate::schema::logical::ApparentType;
+    pub use crate::schema::parts::SchemaParts;
+    pub use crate::schema::stored_fields::fields_by_column;
 
     pub mod address {
         pub use crate::schema::logical::address::{parse_ip, parse_network};

@@ -38,6 +38,7 @@ mod model;
 mod names;
 mod nodes;
 mod order;
+pub(crate) mod parts;
 mod path;
 mod references;
 pub(crate) mod stored_fields;

@@ -1,8 +1,10 @@
 //! The fields of a type, under the names that manifests and reports use.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
-use super::{DefaultValue, Field, FieldKind, FieldsByType, Logical, Schema, StructIndex, Type};
+use super::{
+    DefaultValue, Field, FieldKind, FieldsByType, Logical, Schema, StructDefinition, StructIndex, Type,
+};
 
 /// A field that holds a value, in a record or in a struct within it.
 #[derive(Clone, Debug)]
@@ -28,8 +30,19 @@ impl<'s> StoredField<'s> {
     #[must_use]
     pub fn of_struct(schema: &'s Schema, owner: StructIndex) -> Vec<Self> {
         let mut found = Vec::new();
-        add_fields(schema, (owner, owner), "", false, &mut found);
+        add_fields(schema, (owner, owner), &schema.structure(owner).fields, "", false, &mut found);
         found
+    }
+
+    /// Returns the names of the stored fields that a member of the struct `owner` consists of.
+    ///
+    /// `groups` lead from the struct to the member, each with a dot.
+    #[must_use]
+    pub fn names_in(schema: &Schema, owner: StructIndex, groups: &str, member: &Field) -> Vec<String> {
+        let mut found = Vec::new();
+        // The holder only decides on labels.
+        add_fields(schema, (owner, owner), std::slice::from_ref(member), groups, false, &mut found);
+        found.into_iter().map(|field| field.name).collect()
     }
 
     /// Tells whether the field cannot be null, and has no default of its own.
@@ -46,6 +59,12 @@ impl<'s> StoredField<'s> {
             _ => None,
         }
     }
+}
+
+/// Returns the fields of a struct or group by their names in files.
+#[must_use]
+pub fn fields_by_column(definition: &StructDefinition) -> HashMap<&str, &Field> {
+    definition.fields.iter().map(|field| (field.shown_name(), field)).collect()
 }
 
 /// Returns the fields of a type and of all structs within it; none if the schema lacks the type.
@@ -80,12 +99,18 @@ pub fn fields_among<'s>(schema: &'s Schema, type_name: &str, members: &[&'s Fiel
 /// Returns each type of a version with the fields that it fills, given its list of `unfilled` ones.
 #[must_use]
 pub fn filled_fields(schema: &Schema, unfilled: &FieldsByType) -> FieldsByType {
-    let types = schema.types().iter().map(|record_type| {
-        let is_filled = |field: &StoredField<'_>| !unfilled.contains(&record_type.name, &field.name);
-        let filled = walk(schema, &record_type.name, is_filled).into_iter().filter(is_filled);
-        (record_type.name.clone(), filled.map(|field| field.name).collect())
-    });
-    FieldsByType(types.collect())
+    let names = schema.types().iter().map(|record_type| &record_type.name);
+    FieldsByType(names.map(|name| (name.clone(), filled_fields_of(schema, unfilled, name))).collect())
+}
+
+/// Runs [`filled_fields`] for one type.
+pub(crate) fn filled_fields_of(
+    schema: &Schema,
+    unfilled: &FieldsByType,
+    type_name: &str,
+) -> BTreeSet<String> {
+    let is_filled = |field: &StoredField<'_>| !unfilled.contains(type_name, &field.name);
+    walk(schema, type_name, is_filled).into_iter().filter(is_filled).map(|field| field.name).collect()
 }
 
 /// Returns the fields of a type, and those of the structs within each field that `descends` accepts.
@@ -125,15 +150,16 @@ pub(crate) fn columns_of<'s>(
     found
 }
 
-/// Adds the fields of `holder`, which is the struct `owner` or a group within it.
+/// Adds `fields` of `holder`, which is the struct `owner` or a group within it.
 fn add_fields<'s>(
     schema: &'s Schema,
     (owner, holder): (StructIndex, StructIndex),
+    fields: &'s [Field],
     prefix: &str,
     is_in_union: bool,
     found: &mut Vec<StoredField<'s>>,
 ) {
-    for field in &schema.structure(holder).fields {
+    for field in fields {
         let path = format!("{prefix}{}", field.shown_name());
         let is_in_union = is_in_union || field.discriminant.is_some();
         let label = schema.logical(schema.structure(holder), field);
@@ -141,7 +167,8 @@ fn add_fields<'s>(
             FieldKind::Group(group) => match schema.optional_value(*group) {
                 Some(value) => (value, None),
                 None => {
-                    add_fields(schema, (owner, *group), &format!("{path}."), is_in_union, found);
+                    let inner = &schema.structure(*group).fields;
+                    add_fields(schema, (owner, *group), inner, &format!("{path}."), is_in_union, found);
                     continue;
                 }
             },

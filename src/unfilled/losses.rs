@@ -1,8 +1,11 @@
 //! Decides which losses of fields a person has to accept.
 
-use super::{AllowMissing, FieldsByType, StoredField, fields_of, filled_fields};
+use std::collections::HashSet;
+
+use super::{AllowMissing, FieldsByType, StoredField, fields_of};
 use crate::identifiers::Version;
 use crate::schema::Schema;
+use crate::schema::stored_fields::filled_fields_of;
 use crate::state::packed::PackedRow;
 use crate::state::{RowBuffer, State};
 use crate::wire::DynamicStruct;
@@ -56,14 +59,15 @@ pub fn refused_losses(
     for (type_name, lacking) in next.lacking.0.iter().filter(|(_, lacking)| !lacking.is_empty()) {
         let (mut fields, named) = (fields_of(stored, type_name), allowed.named_fields(stored, type_name));
         // Beside a new field, a loss may be a rename, which only its name accepts.
-        let is_stored = |next: &StoredField<'_>| fields.iter().any(|field| field.name == next.name);
+        let names: HashSet<_> = fields.iter().map(|field| field.name.clone()).collect();
+        let is_stored = |next: &StoredField<'_>| names.contains(&next.name);
         if allowed.any_lacking && fields_of(next.schema, type_name).iter().all(is_stored) {
             continue;
         }
         fields.retain(|field| lacking.contains(&field.name) && !named.contains(&field.name));
         if unfilled.get(type_name).is_some() {
-            let filled = filled_fields(stored, unfilled);
-            fields.retain(|field| filled.contains(type_name, &field.name));
+            let filled = filled_fields_of(stored, unfilled, type_name);
+            fields.retain(|field| filled.contains(&field.name));
             let mut with_values = fields.clone();
             if !fields.is_empty()
                 && newest.table(type_name).is_some_and(|table| table.rows().next().is_some())
@@ -75,9 +79,8 @@ pub fn refused_losses(
                     NextVersion { is_complete: true, ..next },
                 );
             }
-            fields.retain(|field| {
-                field.default.is_some() || with_values.iter().any(|it| it.name == field.name)
-            });
+            let with_values: HashSet<_> = with_values.into_iter().map(|field| field.name).collect();
+            fields.retain(|field| field.default.is_some() || with_values.contains(&field.name));
         } else {
             retain_with_values(&mut fields, type_name, newest, next);
         }

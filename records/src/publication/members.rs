@@ -74,9 +74,8 @@ impl Differences {
 pub(super) fn top_level_fields<'s>(schema: &'s Schema, type_name: &str) -> Vec<(&'s str, Vec<String>)> {
     let Some(index) = schema.find_type(type_name) else { return Vec::new() };
     let structure = schema.record_type(index).structure;
-    let stored = StoredField::of_struct(schema, structure);
     let fields = schema.structure(structure).fields.iter();
-    fields.map(|field| (field.shown_name(), names_of(&stored, "", field))).collect()
+    fields.map(|field| (field.shown_name(), StoredField::names_in(schema, structure, "", field))).collect()
 }
 
 /// A struct, or a group within it.
@@ -105,18 +104,18 @@ impl Search<'_> {
         }
         let Holder { owner, fields, groups } = holder;
         let (schema, definition) = (self.schema, self.schema.structure(fields));
-        let stored = StoredField::of_struct(schema, owner);
         let mut members: HashMap<_, _> =
             object.members().iter().map(|it| (&it.name[..], &it.shape)).collect();
         let arms: Vec<_> = definition.fields.iter().filter(|field| field.discriminant.is_some()).collect();
         // The members of a union replace each other.
         if !arms.is_empty() && arms.iter().all(|arm| !members.contains_key(arm.shown_name())) {
             let name = arms.iter().map(|arm| arm.shown_name()).collect::<Vec<_>>().join("|");
-            let fields = arms.iter().flat_map(|arm| names_of(&stored, &groups, arm)).collect();
+            let fields =
+                arms.iter().flat_map(|arm| StoredField::names_in(schema, owner, &groups, arm)).collect();
             self.miss(prefix, &name, fields, false);
         }
         for field in &definition.fields {
-            let (name, names) = (field.shown_name(), names_of(&stored, &groups, field));
+            let (name, names) = (field.shown_name(), StoredField::names_in(schema, owner, &groups, field));
             let shape = members.remove(name);
             if let Some((value, given)) = zero_value(field).zip(partial_share(shape, object)) {
                 let (column, is_nested) = (format!("{prefix}{name}"), !prefix.is_empty());
@@ -168,15 +167,6 @@ impl Search<'_> {
             may_be_null,
         });
     }
-}
-
-/// Returns the names of those of the `stored` fields of a struct that `field` consists of. It is within `groups`.
-fn names_of(stored: &[StoredField<'_>], groups: &str, field: &Field) -> Vec<String> {
-    let path = format!("{groups}{}", field.shown_name());
-    let is_group = matches!(field.kind, FieldKind::Group(_));
-    let is_own = |rest: &str| rest.is_empty() || is_group && rest.starts_with('.');
-    let own = stored.iter().filter(|stored| stored.path.strip_prefix(&path).is_some_and(is_own));
-    own.map(|stored| stored.name.clone()).collect()
 }
 
 /// Returns the type of a field or an optional group; `None` for another group.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use hollowcast::advice::{Advice, Message, Term};
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::schema::SchemaParts;
 use hollowcast::progress::Progress;
 use hollowcast::schema::infer::{
     Inference, InferenceOptions, ObjectShape, Observed, conform_with_advice, infer_with_labels,
@@ -163,13 +164,14 @@ impl SchemaSearch<'_> {
     }
 
     /// Extends `schema` by the types and columns of the files.
-    fn extend(
-        &self,
-        mut schema: Option<Schema>,
-        shapes: &[(&TypeInput, ObjectShape)],
-    ) -> Result<FoundSchema> {
+    fn extend(&self, schema: Option<Schema>, shapes: &[(&TypeInput, ObjectShape)]) -> Result<FoundSchema> {
+        // A given schema stays whole, because it does not change.
+        let inferred = shapes.iter().filter(|_| self.options.schema.is_none());
+        let inferred: Vec<_> = inferred.map(|(input, _)| input.name.as_str()).collect();
+        let mut parts = SchemaParts::new(schema, &inferred)?;
         let (mut new_types, mut widened, mut empty) = (Vec::new(), Vec::new(), Vec::new());
         for (input, records) in shapes {
+            let schema = parts.of_type(&input.name);
             let is_new = schema.as_ref().is_none_or(|known| known.find_type(&input.name).is_none());
             // Changes are often a single record.
             let may_be_document =
@@ -177,7 +179,7 @@ impl SchemaSearch<'_> {
             let wrapped = input.find_wrapped(&input.key_or_known(schema.as_ref()), records, may_be_document);
             let wrapped = wrapped.map_err(|error| input.naming_members(error))?;
             let explain = |error| input.explain(error, records, wrapped.as_ref());
-            if let (Some(given), Some(_)) = (&schema, &self.options.schema) {
+            if let (Some(given), Some(_)) = (&*schema, &self.options.schema) {
                 self.conform(input, records, given).map_err(explain)?;
             } else if is_new && !records.side.seen() && !declares_types(input, records) {
                 return Err(InputError::NoRecords { files: input.file_names().join(", ") }.into());
@@ -194,11 +196,11 @@ impl SchemaSearch<'_> {
                 new_types.extend(is_new.then_some(&input.name));
                 empty.extend((is_new && !records.side.seen()).then(|| input.name.clone()));
                 widened.extend(inference.widened_columns.first().map(|_| input.name.clone()));
-                schema = Some(inference.schema);
+                *schema = Some(inference.schema);
             }
         }
         let nothing = || OptionsError("the dataset has no version to delete from".to_owned());
-        let schema = schema.ok_or_else(nothing)?;
+        let schema = parts.join()?.ok_or_else(nothing)?;
         for (input, _) in shapes {
             rounding_notes(input, self.options, &schema, self.stored)?
                 .into_iter()

@@ -10,6 +10,7 @@ use super::rejection::Rejection;
 use super::shape::{Member, ObjectShape, Shape, Side};
 use super::widen::{FieldPlace, Widening, wider_type};
 use crate::advice::{Advice, Message, Term};
+use crate::schema::stored_fields::fields_by_column;
 use crate::schema::{
     DeclaredType, Field, FieldKind, Labels, Logical, Schema, StructDefinition, StructIndex, Type, TypeIndex,
 };
@@ -88,9 +89,10 @@ impl<'a> Comparison<'a> {
             self.column.check_members(object)?;
         }
         let definition = self.schema.structure(structure);
+        let fields = fields_by_column(definition);
         for member in object.members() {
             self.column.path.push(member.name.clone());
-            match definition.fields.iter().find(|field| field.shown_name() == member.name) {
+            match fields.get(member.name.as_str()).copied() {
                 Some(field) => self.compare_field(structure, field, &member.shape)?,
                 None => self.add_new(definition, object, member)?,
             }

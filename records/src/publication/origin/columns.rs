@@ -1,6 +1,6 @@
 //! Finds the fields of two schemas that have the same name.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashSet, VecDeque};
 
 use hollowcast::internal::schema::extension::within;
 use hollowcast::internal::unfilled::StoredField;
@@ -38,13 +38,15 @@ impl<'s> Matches<'s> {
             }
             let mut given = StoredField::of_struct(source, from);
             given.retain(|field| !is_omitted(omitted, &format!("{prefix}{}", field.path)));
+            // Fields mostly come in the same order, so the next one is at the front.
+            let mut given = VecDeque::from(given);
             for own in StoredField::of_struct(target, to) {
                 let column = format!("{prefix}{}", own.path);
                 let Some(at) = given.iter().position(|field| field.path == own.path) else {
                     found.absent.push((own.name, column));
                     continue;
                 };
-                let given = given.remove(at);
+                let given = given.remove(at).expect("the field was found there");
                 if let Some((from, to)) = given.inner_struct().zip(own.inner_struct()) {
                     open.push((from, to, format!("{column}{}.", brackets(&given))));
                 }

@@ -1,5 +1,7 @@
 //! The types and labels of the fields for the columns of a table.
 
+use std::collections::HashMap;
+
 use hollowcast::schema::infer::{ObjectShape, Place, Shape, Side};
 use hollowcast::schema::{DeclaredType, Logical, TimeUnit, Type};
 
@@ -24,10 +26,11 @@ impl Declaration<'_> {
         all: Option<&ObjectShape>,
     ) {
         let (mut cursor, unread) = (0, Shape::default());
+        let all = all.into_iter().flat_map(ObjectShape::members);
+        let all: HashMap<_, _> = all.map(|member| (member.name.as_str(), &member.shape)).collect();
         for heading in headings {
-            let all = all.and_then(|all| all.members().iter().find(|member| member.name == heading.name));
             if let Some(shape) = object.member(&mut cursor, &heading.name, self.place) {
-                self.declare(heading, shape, all.map_or(&unread, |member| &member.shape));
+                self.declare(heading, shape, all.get(heading.name.as_str()).copied().unwrap_or(&unread));
             }
         }
     }

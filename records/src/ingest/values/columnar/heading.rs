@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::io;
 
 use arrow_schema::{DataType, Field as ArrowField, Fields};
+use hollowcast::internal::schema::fields_by_column;
 use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructIndex, TimeUnit, Type};
 
 use crate::ingest::rows::json_lines::MAX_DEPTH;
@@ -158,11 +159,9 @@ impl Heading {
     /// Finds the fields of columns in a struct.
     pub(in crate::ingest) fn find_fields(headings: &mut [Self], schema: &Schema, structure: StructIndex) {
         let definition = schema.structure(structure);
+        let fields = fields_by_column(definition);
         for heading in headings {
-            let Some(field) = definition.fields.iter().find(|field| field.shown_name() == heading.name)
-            else {
-                continue;
-            };
+            let Some(&field) = fields.get(heading.name.as_str()) else { continue };
             let value_type = match &field.kind {
                 FieldKind::Slot { value_type, .. } => value_type.clone(),
                 FieldKind::Group(group) => {

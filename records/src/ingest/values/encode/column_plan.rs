@@ -3,6 +3,7 @@
 //! A value goes straight from its array into the record. The rare columns whose fields have another shape, such as unions and fields with the label `json`,
 //! are handed to the encoder of objects, so that all formats follow the same rules.
 
+use hollowcast::internal::schema::fields_by_column;
 use hollowcast::internal::wire::{ElementSize, element_size};
 use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, StructIndex, Type};
 
@@ -39,8 +40,9 @@ impl<'t> StructPlan<'t> {
     pub(super) fn new(target: &Target<'t>, structure: StructIndex, headings: &[Heading]) -> Self {
         let definition = target.schema().structure(structure);
         let mut plan = Self { structure, direct: Vec::new(), rest: Vec::new() };
+        let fields = fields_by_column(definition);
         for (column, heading) in headings.iter().enumerate() {
-            let field = definition.fields.iter().find(|field| field.shown_name() == heading.name);
+            let field = fields.get(heading.name.as_str()).copied();
             let is_void = heading.kind == Kind::Null && !target.options.needs_known_members;
             match field.and_then(|field| MemberPlan::new(target, column, heading, definition, field)) {
                 Some(member) => plan.direct.push(member),
