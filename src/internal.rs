@@ -66,6 +66,7 @@ pub mod prelude {
     pub use crate::store::web::{WebDataset, WebStore};
     pub use crate::tools::deep::IndirectChanges;
     pub use crate::tools::history::OpenHistoryBeside;
+    pub use crate::wire::record_builder::copies::FieldCopies;
 }
 
 /// What the code of the derive uses.

@@ -52,7 +52,7 @@ mod plan;
 mod pointer;
 pub(crate) mod rank;
 mod reader;
-mod record_builder;
+pub(crate) mod record_builder;
 mod reference;
 mod route;
 mod slot;

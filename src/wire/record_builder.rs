@@ -1,5 +1,7 @@
 //! Builds records without generated code.
 
+pub(crate) mod copies;
+
 use crate::error::{Classify, ErrorKind};
 use crate::schema::{Field, FieldKind, StructDefinition};
 

@@ -60,6 +60,29 @@ fn a_merge_keeps_the_fields_that_it_lacks() {
     assert_eq!(sandbox.run("get", &["3"]).json()["title"], "Mirror");
 }
 
+/// So many changes make the producer unpack the stored rows. A complete file must give the same records.
+#[test]
+fn a_merge_into_every_record_equals_a_complete_file() {
+    let lines = |line: &dyn Fn(u32) -> serde_json::Value| {
+        (0..10_000).map(|id| line(id).to_string()).collect::<Vec<_>>().join("\n")
+    };
+    let complete = |stock: u32, width: u32| {
+        lines(&|id| {
+            let tags: Vec<_> = (0..id % 3).map(|tag| json!({"name": format!("t{tag}")})).collect();
+            let (note, is_new) =
+                ((id % 5 > 0).then(|| "n".repeat(id as usize % 4)), (id % 7 > 0).then_some(id % 2 > 0));
+            let size = json!({"width": width, "unit": "cm", "height": (id % 2 == 0).then_some(id)});
+            json!({"id": id, "stock": stock + id, "size": size, "tags": tags, "new": is_new, "note": note})
+        })
+    };
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.jsonl", &complete(0, 1), &["--type", "Item", "--key", "id"]).succeeds();
+    merge(&sandbox, "m.jsonl", &lines(&|id| json!({"id": id, "stock": 5 + id, "size": {"width": 2}})))
+        .succeeds();
+    assert_eq!(sandbox.publish("2.jsonl", &complete(5, 2), &["--json"]).json()["outcome"], "unchanged");
+    sandbox.run("verify", &[]).succeeds();
+}
+
 #[test]
 fn a_member_of_a_union_is_kept_until_another_one_is_set() {
     let sandbox = Sandbox::new();

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::sync::Mutex;
 
 use hollowcast::Result;
+use hollowcast::identifiers::ContentHash;
 use hollowcast::internal::fleet::Demand;
 use hollowcast::internal::omitted::Omissions;
 use hollowcast::internal::prelude::*;
@@ -272,7 +273,8 @@ impl Records {
 /// The keys of a merge. Each record is merged into the stored one, so a second record with the same key would undo the first.
 struct MergedKeys<'t> {
     table: &'t Table,
-    keys: Mutex<HashSet<Vec<u8>>>,
+    /// The hashes of the keys so far, and a buffer for the next key.
+    keys: Mutex<(HashSet<ContentHash>, Vec<u8>)>,
 }
 
 impl<'t> MergedKeys<'t> {
@@ -284,11 +286,12 @@ impl<'t> MergedKeys<'t> {
     }
 
     fn add(&self, record: &[u64]) -> Result<()> {
-        let mut key = Vec::new();
-        self.table.keys().write_bytes(StructReader::root(record)?, &mut key)?;
-        match self.keys.lock().expect("no thread panics").replace(key) {
-            Some(key) => Err(Mismatch::MergedTwice { key: key_text(self.table.keys().kinds(), &key) }.into()),
-            None => Ok(()),
+        let (hashes, key) = &mut *self.keys.lock().expect("no thread panics");
+        key.clear();
+        self.table.keys().write_bytes(StructReader::root(record)?, key)?;
+        if hashes.insert(ContentHash::of(key)) {
+            return Ok(());
         }
+        Err(Mismatch::MergedTwice { key: key_text(self.table.keys().kinds(), key) }.into())
     }
 }

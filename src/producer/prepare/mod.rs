@@ -166,6 +166,9 @@ impl Preparation {
         if !self.allow_empty {
             self.refuse_emptied(&changes)?;
         }
+        for (table, change) in self.parent.tables().iter().zip(&changes) {
+            table.unpack_for_changes(change.old_rows.len() as u64, &self.segments);
+        }
         let (state, blobs) = self.encode_with_room(&changes)?;
         let parts = self.part_sums(&state, &changes)?;
         Ok(Some((self.prepared(Arc::new(state), blobs, parts, &changes), self.changes(changes))))

@@ -14,6 +14,9 @@ use crate::state::base::{Base, BaseError, Shard};
 use crate::state::{OpenError, State, Table};
 use crate::workers;
 
+/// Fewer changes than these are not worth the files of plain rows.
+const MANY_CHANGES: u64 = 10_000;
+
 /// The reason why packed rows cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum UnpackError {
@@ -75,6 +78,18 @@ impl State {
 }
 
 impl Table {
+    /// Writes the plain rows of the base if a cycle replaces or removes most of its `records`.
+    ///
+    /// Encoding and proving the deltas reads each of these rows several times, and prefers their plain form. If this
+    /// fails, the cycle reads the packed rows, and finds any damage itself.
+    pub(crate) fn unpack_for_changes(&self, records: u64, segments: &SegmentStore) {
+        if records >= MANY_CHANGES.max(self.len() / 2)
+            && let Err(error) = unpack_all(self.published_shards(), segments)
+        {
+            tracing::info!(%error, "cannot unpack the rows of type {}; the cycle will take longer", self.name());
+        }
+    }
+
     /// Opens the plain rows of the base as a base of their own. Each record keeps its slot.
     fn plain_base(&self) -> Result<Base, BaseError> {
         let sections = |shard: &Shard| {

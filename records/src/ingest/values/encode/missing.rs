@@ -1,15 +1,17 @@
 //! Fields that a record lacks: they keep their stored values, or the record is refused (keeps semantics 9).
 
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::wire::StructPosition;
+use hollowcast::internal::wire::{DynamicStruct, DynamicValue, StructPosition};
 use hollowcast::schema::{Field, FieldKind, StructDefinition, Type};
-use hollowcast::state::Table;
-use hollowcast::tools::json::JsonPrinter;
+use hollowcast::state::{Row, Table};
 
 use super::record::{RecordEncoder, refused};
 use super::structure::find;
 use crate::ingest::bytes::{Fault, MissingFields};
-use crate::ingest::rows::json_lines::{JsonParser, MAX_LINE, Members, Value};
+use crate::ingest::rows::json_lines::{Members, Value};
+
+/// A stored struct or group, and the copy of its struct in the builder.
+type Stored<'s> = (DynamicStruct<'s>, StructPosition);
 
 /// The values that a file gives to the fields of a struct.
 struct Given<'s, 'v> {
@@ -75,11 +77,16 @@ impl<'t> RecordEncoder<'t> {
         let members = partition.chain(members);
         let given = || Given::new(target.schema().structure(target.record_type.structure), members);
         if let Some(table) = options.merge_into
-            && let Some(stored) = self.stored_json(table)?
+            && let Some(row) = self.stored_row(table)?
         {
-            let mut parser = JsonParser::default();
-            let stored = parser.parse(&stored)?.expect("a printed record is not empty");
-            return self.keep(root, &given(), stored.members());
+            return row.with_whole(|record| {
+                let record = record.undamaged().map_err(refused)?;
+                self.merge(
+                    root,
+                    &given(),
+                    DynamicStruct::new(target.schema(), target.record_type.structure, record),
+                )
+            });
         }
         if options.needs_all_fields {
             given().refuse_missing(target.optional_fields, options.merge_into.is_some())
@@ -88,40 +95,43 @@ impl<'t> RecordEncoder<'t> {
         }
     }
 
-    /// Prints the record of `table` that has the key of the current one.
-    fn stored_json(&self, table: &Table) -> Result<Option<Vec<u8>>, Fault> {
-        let (mut key, mut json) = (Vec::new(), Vec::new());
-        table.keys().write_bytes(self.builder.reader(), &mut key).map_err(refused)?;
-        let Some(row) = table.get_bytes(&key) else { return Ok(None) };
-        let printer = self.target.printer.get_or_init(|| JsonPrinter::new(self.target.schema()));
-        row.with_whole(|record| printer.print(self.target.record_type.structure, record, &mut json))
-            .map_err(refused)?;
-        if json.len() > MAX_LINE {
-            return Err(invalid(format!(
-                "the stored record has more than {MAX_LINE} bytes of JSON: replace it as a whole"
-            )));
-        }
-        Ok(Some(json))
+    /// Finds the record of `table` that has the key of the current one.
+    fn stored_row<'r>(&mut self, table: &'r Table) -> Result<Option<Row<'r>>, Fault> {
+        self.data.clear();
+        table.keys().write_bytes(self.builder.reader(), &mut self.data).map_err(refused)?;
+        Ok(table.get_bytes(&self.data))
     }
 
-    /// Writes the stored values of the fields that are not given.
+    /// Gives a struct the stored values of the fields that are not given.
+    fn merge(
+        &mut self,
+        position: StructPosition,
+        given: &Given<'t, '_>,
+        stored: DynamicStruct<'_>,
+    ) -> Result<(), Fault> {
+        let copy = self.builder.add_copy(stored.reader()).map_err(refused)?;
+        self.keep(position, given, (stored, copy))
+    }
+
+    /// Runs [`RecordEncoder::merge`] for a struct or group that the builder has a copy of.
     fn keep(
         &mut self,
         position: StructPosition,
         given: &Given<'t, '_>,
-        stored: Members<'_>,
+        (stored, copy): Stored<'_>,
     ) -> Result<(), Fault> {
-        for (cursor, (name, value)) in stored.into_iter().enumerate() {
-            let at = find(given.definition, cursor, name).expect("a printed member has a field");
-            let field = &given.definition.fields[at];
-            let kept = match (given.values[at], value) {
-                (Some(Value::Object(members)), Value::Object(stored)) => {
-                    self.keep_within(position, field, members, stored)
+        for (at, field) in
+            given.definition.fields.iter().enumerate().filter(|(_, field)| stored.is_set(field))
+        {
+            match given.values[at] {
+                Some(Value::Object(members)) => self
+                    .keep_within(position, field, members, (stored, copy))
+                    .map_err(|fault| fault.within(field.shown_name()))?,
+                _ if given.lacks(at) => {
+                    self.builder.copy_field(self.target.schema(), (given.definition, field), copy, position);
                 }
-                _ if given.lacks(at) => self.field(position, given.definition, field, value),
-                _ => Ok(()),
-            };
-            kept.map_err(|fault| fault.within(name))?;
+                _ => {}
+            }
         }
         Ok(())
     }
@@ -132,26 +142,24 @@ impl<'t> RecordEncoder<'t> {
         position: StructPosition,
         field: &'t Field,
         members: Members<'_>,
-        stored: Members<'_>,
+        (holder, copy): Stored<'_>,
     ) -> Result<(), Fault> {
+        // A map or a value of JSON is replaced as a whole.
+        let DynamicValue::Struct(stored) = holder.value(field).map_err(refused)? else { return Ok(()) };
         let schema = self.target.schema();
-        let (position, structure) = match field.kind {
+        let given = |structure| Given::new(schema.structure(structure), members.into_iter());
+        match field.kind {
             FieldKind::Group(group) => match self.target.optional_value(group) {
-                Some(value) => return self.keep_within(position, value, members, stored),
-                None => (position, group),
+                Some(value) => self.keep_within(position, value, members, (stored, copy)),
+                None => self.keep(position, &given(group), (stored, copy)),
             },
             FieldKind::Slot { offset, value_type: Type::Struct(structure), .. } => {
                 // The position of the written struct is no longer known, so it is written again.
                 let pointer = self.builder.pointer(position, offset);
-                (self.structure(pointer, structure, members)?, structure)
+                let position = self.structure(pointer, structure, members)?;
+                self.merge(position, &given(structure), stored)
             }
-            // A map or a value of JSON is replaced as a whole.
-            FieldKind::Slot { .. } => return Ok(()),
-        };
-        self.keep(position, &Given::new(schema.structure(structure), members.into_iter()), stored)
+            FieldKind::Slot { .. } => Ok(()),
+        }
     }
-}
-
-fn invalid(problem: String) -> Fault {
-    Fault::Refused(hollowcast::Error::new(hollowcast::ErrorKind::Invalid, problem))
 }

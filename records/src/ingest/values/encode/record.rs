@@ -1,13 +1,12 @@
 //! Encodes a document or a row as a record.
 
 use std::collections::HashMap;
-use std::sync::OnceLock;
 
+use hollowcast::internal::schema::fields_by_column;
 use hollowcast::internal::wire::{RecordBuilder, StructPosition};
 use hollowcast::schema::{
     EnumIndex, Field, FieldKind, FieldPath, Logical, RecordType, Schema, StructIndex, Type, TypeIndex,
 };
-use hollowcast::tools::json::JsonPrinter;
 
 use super::EncodeOptions;
 use super::labelled::label_at;
@@ -24,8 +23,6 @@ pub(in super::super) struct Target<'s> {
     pub(super) index: TypeIndex,
     pub(super) record_type: &'s RecordType,
     pub(super) options: EncodeOptions<'s>,
-    /// Prints the stored records that others are merged into.
-    pub(super) printer: OnceLock<JsonPrinter>,
     /// For each struct, the position of the `value` field if the struct is an optional group.
     optional: Vec<Option<u16>>,
     enumerants: Vec<HashMap<&'s str, u16>>,
@@ -69,7 +66,6 @@ impl<'s> Target<'s> {
             index,
             record_type,
             options,
-            printer: OnceLock::new(),
             partition: &[],
             optional_fields: &[],
             patterns: Vec::new(),
@@ -113,8 +109,7 @@ impl<'s> Target<'s> {
     /// Finds the fields of these columns. Refuses a file without a key column.
     pub(in super::super) fn columns(&self, names: &[String]) -> Result<Vec<Column<'s>>, Fault> {
         let definition = self.schema.structure(self.record_type.structure);
-        let fields: HashMap<_, _> =
-            definition.fields.iter().map(|field| (field.shown_name(), field)).collect();
+        let fields = fields_by_column(definition);
         let is_key = |name: &str| self.key.iter().any(|path| path == &[name]);
         let column = |name: &String| Column {
             name: name.clone(),
@@ -183,7 +178,7 @@ fn names_of<'s>(schema: &'s Schema, structure: StructIndex, path: &FieldPath) ->
 pub(in super::super) struct RecordEncoder<'t> {
     pub(super) target: &'t Target<'t>,
     pub(super) builder: RecordBuilder,
-    /// Buffer for decoded base64.
+    /// Buffer for decoded base64, and for keys.
     pub(super) data: Vec<u8>,
 }
 
