@@ -5,6 +5,7 @@
 
 mod budget;
 mod of_process;
+mod pauses;
 mod pool;
 mod registry;
 mod spares;
@@ -22,6 +23,7 @@ use tokio::sync::oneshot;
 use crate::error::Result;
 pub(crate) use budget::{map_few_at_once, threads_for};
 pub(crate) use of_process::OfProcess;
+pub(crate) use pauses::give_way;
 use pool::{BACKGROUND, POOL};
 pub use pool::{count, use_all_cores};
 pub(crate) use registry::Registry;
@@ -116,6 +118,7 @@ pub(crate) fn is_simulated() -> bool {
 }
 
 /// Tells whether this is the thread of [`run_in_background`].
+#[inline]
 pub(crate) fn is_in_background() -> bool {
     IS_IN_BACKGROUND.get()
 }

@@ -7,6 +7,7 @@ use crate::format::sections::rows::RowList;
 use crate::format::sections::shard::{Populated, ShardRows};
 use crate::identifiers::{Fingerprint, TypeId};
 use crate::wire::{StructReader, WireError, gather, prefetch_values, record_hash};
+use crate::workers::give_way;
 
 /// The values of a row lie anywhere in the section, so they are prefetched this many rows before they are read.
 pub(super) const ROWS_AHEAD: u32 = 8;
@@ -26,6 +27,7 @@ pub(super) fn of_rows(
 ) -> Result<Fingerprint, (u32, WireError)> {
     let (mut sum, mut message) = (Fingerprint::default(), Vec::new());
     for slot in 0..rows.len() {
+        give_way();
         if slot + ROWS_AHEAD < rows.len() {
             prefetch_values(rows.row(words, slot + ROWS_AHEAD));
         }
@@ -79,6 +81,7 @@ impl<'r> PackedSum<'r> {
     /// read it.
     #[inline]
     pub(super) fn add(&mut self, slot: u32) -> Result<StructReader<'_>, WireError> {
+        give_way();
         self.rows.unpack_in_order(slot, &Wanted::ALL, &mut self.row).map_err(|_| WireError::DamagedRow)?;
         self.message.clear();
         gather(self.row.reader(), &mut self.message)?;

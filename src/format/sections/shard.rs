@@ -10,6 +10,7 @@ use crate::identifiers::KeyHash;
 use crate::index::perfect_hash::{BuildError, PerfectHash, PerfectHashRef};
 use crate::segment::{Words, prefetch};
 use crate::wire::{StructReader, prefetch_message, prefetch_struct, prefetch_values};
+use crate::workers::give_way;
 
 pub(super) const ROWS_RECORDS: u16 = 0;
 pub(super) const ROWS_POPULATED: u16 = 1;
@@ -145,6 +146,7 @@ impl<'r> ShardRecords<'r> {
             // The next group arrives in the cache while this one is written.
             groups.peek();
             for (slot, record) in &group {
+                give_way();
                 populated[*slot as usize / 8] |= 1 << (slot % 8);
                 match *record {
                     Source::Row(row) => rows.put_record(&mut section, *slot, row)?,

@@ -15,7 +15,7 @@ use crate::segment::Words;
 use crate::state::packed::PackedRow;
 use crate::state::{Position, Row, RowError, ShardedSections, Table};
 use crate::wire::{StructReader, gather, key_text};
-use crate::workers::{Spares, map_few_at_once, threads_for};
+use crate::workers::{Spares, give_way, map_few_at_once, threads_for};
 
 /// The memory for a record besides its row: its place in the list of the shard, and in the construction of the perfect hash.
 const RECORD_BYTES: u64 = 64;
@@ -114,6 +114,7 @@ impl BaseEncoder<'_> {
         let table = self.encoder.table;
         let add = |mut sizes: ShardSizes, rows: &mut dyn Iterator<Item = (Position, Row<'_>)>| {
             for (_, row) in rows {
+                give_way();
                 let measured = row.with_record(|record| {
                     Ok::<_, RowError>((table.words_of(record)?, table.keys.hash_of(table.seed, record)?))
                 });
@@ -142,7 +143,9 @@ impl BaseEncoder<'_> {
         spares: &Spares<Words>,
     ) -> Result<ShardedSections, EncodeError> {
         let (encoder, table) = (self.encoder, self.encoder.table);
-        let mut unpacked = Words::default();
+        // A list that grows would get new pages several times. The unused part takes no memory.
+        let message_words = if table.packs_changes() { split.bytes / 8 + split.records } else { 0 };
+        let mut unpacked = Words::with_capacity(with_margin(message_words));
         let records = self.records_of(split, shard, form, &mut unpacked)?;
         let sections =
             records.write_reusing(spares.take().unwrap_or_default(), table.width, with_margin(split.bytes));
@@ -180,6 +183,7 @@ impl BaseEncoder<'_> {
         let (mut message, mut places) = (Vec::new(), Words::default());
         for own in table.base.overlapping(sharding, shard) {
             for (_, row) in table.shard_rows(own) {
+                give_way();
                 if row.lacks_plain_form() || form == StoredForm::Packed && row.is_packed() {
                     let hash = read_message(table, row, &mut message)?;
                     if sharding.shard(hash) == shard {

@@ -34,7 +34,9 @@ impl Draft {
     pub(super) fn new(sample: Sample<'_>, width: u32, tables: &[u64]) -> Self {
         let mut sorted = sample.words.to_vec();
         sorted.sort_unstable_by_key(|word| *word as i64);
-        let all: Vec<_> = sorted.chunk_by(u64::eq).map(|run| (run[0], run.len() as u64)).collect();
+        let runs = sorted.chunk_by(u64::eq).map(|run| (run[0], run.len() as u64));
+        let mut all = Vec::with_capacity(runs.clone().count());
+        all.extend(runs);
         let span = width_of(all.last().map_or(0, |last| last.0.wrapping_sub(all[0].0)));
         let (mut frequent, rare): (Vec<_>, Vec<_>) = all.iter().partition(|(_, count)| {
             let saved_bits = span.saturating_sub(width_of(sorted.len() as u64 / count));
@@ -59,7 +61,8 @@ impl Draft {
         width: u32,
     ) -> Self {
         let ranks = (0..).zip(listed).map(|(rank, (_, count))| (LISTED, rank, *count));
-        let mut numbers: Vec<_> = ranks.collect();
+        let mut numbers = Vec::with_capacity(listed.len() + others.len());
+        numbers.extend(ranks);
         for (word, count) in others {
             let found = decimals.iter().find_map(|kind| Some((*kind, digits(*word, *kind)?)));
             let (kind, number) = found.unwrap_or((INTEGER, *word));

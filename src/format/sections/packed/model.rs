@@ -9,12 +9,13 @@ use super::coder::Coder;
 use super::draft::{Draft, Sample};
 use super::sharing::{Divided, Pointers, Sharing};
 use super::similar::{Texts, learn_tokens};
-use super::tokens::Tokens;
+use super::tokens::{Pairs, Tokens};
 use super::unpack::Elements;
 use super::value::{Movable, Value};
 use super::{MAX_FIELDS, MAX_LANES, MAX_ROW_WORDS, StaysPlain, header};
 use crate::format::sections::shard::ShardRows;
 use crate::wire::words_behind;
+use crate::workers::give_way;
 
 /// The sample ends with the row that reaches this many words. Rare fields of large records need so many.
 const SAMPLE_WORDS: usize = 1 << 21;
@@ -74,7 +75,7 @@ impl<'a> Model<'a> {
         if data > data_words_left || pointers >= MAX_FIELDS {
             return Err(StaysPlain::RowTooWide);
         }
-        let (mut sample, mut words) = (Vec::new(), 0);
+        let (mut sample, mut words) = (Vec::with_capacity(SAMPLE_POINTERS.min(rows.len() as usize) + 1), 0);
         for slot in (0..rows.len()).filter(|slot| shard.populated.get(plain, *slot)) {
             let row = rows.row(plain, slot);
             let own = 1 + data + pointers + words_behind(row)? as usize;
@@ -93,7 +94,14 @@ impl<'a> Model<'a> {
         let weight = (shard.populated.count(plain) as f64 / sample.len().max(1) as f64).max(1.0);
         // The record has all its lanes and children, even in a shard without rows.
         sample.push(Elements { start: 0, count: 0, data, pointers });
-        model.add(&[], HashMap::new(), (Rc::new(Tokens::learn(&[], 0)), 0), &sample, weight, 0);
+        model.add(
+            &[],
+            HashMap::new(),
+            (Rc::new(Tokens::learn(&[], 0, &mut Pairs::default())), 0),
+            &sample,
+            weight,
+            0,
+        );
         let (mut sharing, shard_bytes) = (Sharing::default(), 8.0 * words as f64 * weight);
         while !model.waiting.is_empty() {
             let batch = model.next_batch();
@@ -122,7 +130,7 @@ impl<'a> Model<'a> {
 
     /// Returns the texts and data that the pointers at `places` lead to.
     fn texts(&mut self, places: &[u32]) -> Result<Vec<&'a [u8]>, StaysPlain> {
-        let mut texts = Vec::new();
+        let mut texts = Vec::with_capacity(places.len());
         for at in places {
             if let Value::Bytes(_, bytes) = Value::at(self.plain, *at as usize)? {
                 self.spend(bytes.len() / 8)?;
@@ -139,8 +147,10 @@ impl<'a> Model<'a> {
         tokens: (Rc<Tokens>, usize),
     ) -> Result<(), StaysPlain> {
         let (mut objects, mut numbers) = (Vec::new(), Vec::new());
+        headers.reserve_exact(pointers.nulls + others.len());
         headers.resize(headers.len() + pointers.nulls, header::NULL);
         for at in others {
+            give_way();
             match Value::at(self.plain, at as usize)? {
                 Value::Null => headers.push(header::NULL),
                 Value::Bytes(kind, text) => {
@@ -247,5 +257,7 @@ fn column(objects: &[Elements], most: usize, offset: impl Fn(&Elements) -> Optio
     let found = || objects.iter().filter_map(|own| Some((own, offset(own)?)));
     let places = found().flat_map(|(own, offset)| own.starts().map(move |start| (start + offset) as u32));
     let all: usize = found().map(|(own, _)| own.count).sum();
-    (places.take(most).collect(), most as f64 / all.max(most) as f64)
+    let mut chosen = Vec::with_capacity(all.min(most));
+    chosen.extend(places.take(most));
+    (chosen, most as f64 / all.max(most) as f64)
 }

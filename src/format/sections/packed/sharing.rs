@@ -10,6 +10,7 @@ use super::bits::width_of;
 use super::draft::expected_uses;
 use super::value::{Movable, Value, empty_elements, movable};
 use super::{StaysPlain, header};
+use crate::workers::give_way;
 
 const MAX_SUBTREE_WORDS: usize = 1 << 14;
 /// The most words of all shared subtrees, and the most pairs of a field and a subtree. Both bound the memory.
@@ -84,6 +85,10 @@ impl<'a> Sharing<'a> {
                 headers[index] = self.share(own, savings[&own], tables)?;
                 divided.shared.extend(headers[index].map(|header| (own, header)));
             }
+            let shared = indexes.iter().filter(|index| headers[**index as usize].is_some()).count();
+            // The headers of the other pointers follow later.
+            divided.headers.reserve_exact(field.nulls + indexes.len());
+            divided.others.reserve_exact(indexes.len() - shared);
             // A value that occurs once also stands for values outside the sample, which are not shared.
             let mut unseen = 0.0;
             for (at, index) in field.places.iter().zip(indexes) {
@@ -131,8 +136,9 @@ impl<'a> Sharing<'a> {
 /// Returns the distinct values of a field, and for each of its places the index of the value.
 fn count(plain: &[u64], field: &Pointers) -> Result<(Vec<Distinct>, Vec<u32>), StaysPlain> {
     let mut known = HashMap::with_capacity(field.places.len().min(2 * DISTINCT_VALUES));
-    let (mut values, mut indexes) = (Vec::new(), Vec::new());
+    let (mut values, mut indexes) = (Vec::new(), Vec::with_capacity(field.places.len()));
     for &at in &field.places {
+        give_way();
         let next = values.len();
         let is_distinct =
             next >= DISTINCT_VALUES && next == indexes.len() && field.weight > MAX_SINGLE_WEIGHT;

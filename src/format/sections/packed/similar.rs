@@ -8,7 +8,7 @@ use std::rc::Rc;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::MAX_TOKEN_BITS;
-use super::tokens::Tokens;
+use super::tokens::{Pairs, Tokens};
 
 /// The bytes of text in the shard that justify the 8 bytes of a token.
 const TEXT_BYTES_A_TOKEN: f64 = 80.0;
@@ -79,8 +79,10 @@ pub(super) fn learn_tokens(fields: Vec<Texts<'_>>, tables: &mut Vec<u64>) -> Vec
         }
         groups.push(texts);
     }
+    let mut pairs = Pairs::default();
     let learn = |group: Texts<'_>| {
-        let (tokens, first) = (Tokens::learn(&group.sample, group.affordable as usize), tables.len());
+        let (tokens, first) =
+            (Tokens::learn(&group.sample, group.affordable as usize, &mut pairs), tables.len());
         if tokens.bits() > 0 {
             tables.extend(&tokens.words);
             tables.resize(first + (1 << tokens.bits()), 0);

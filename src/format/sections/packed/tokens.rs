@@ -9,6 +9,7 @@ use hashbrown::HashMap;
 
 use super::MAX_TOKEN_BITS;
 use super::bits::{low, width_of};
+use crate::workers::give_way;
 
 const LONGEST: usize = 7;
 /// The bytes that each round reads for each token. The first rounds only grow the frequent tokens, so they need few.
@@ -38,9 +39,16 @@ pub(super) struct Tokens {
     unused_bits: u32,
 }
 
+/// The pairs of neighbouring tokens in one round. All rounds and fields reuse their memory.
+#[derive(Default)]
+pub(super) struct Pairs {
+    all: Vec<u64>,
+    counts: HashMap<u64, u32>,
+}
+
 impl Tokens {
     /// Learns from `texts`, which justify `affordable` tokens.
-    pub(super) fn learn(texts: &[&[u8]], affordable: usize) -> Self {
+    pub(super) fn learn(texts: &[&[u8]], affordable: usize, pairs: &mut Pairs) -> Self {
         let total: usize = texts.iter().map(|text| text.len()).sum();
         let affordable = 1 << affordable.max(1).ilog2().min(MAX_TOKEN_BITS);
         // A text with a byte that is no token stays verbatim. A large table has room for all bytes.
@@ -52,7 +60,7 @@ impl Tokens {
         let mut tokens = Self::new(singles.clone());
         for (round, bytes) in ROUND_BYTES_A_TOKEN.map(|bytes| bytes * room).into_iter().enumerate() {
             let step = total / bytes + 1;
-            let best = tokens.best(sample(texts, step, round), 4 * bytes, room - singles.len());
+            let best = tokens.best(sample(texts, step, round), 4 * bytes, room - singles.len(), pairs);
             tokens = Self::new(singles.iter().copied().chain(best).collect());
         }
         // Narrower numbers can save more than the rarer tokens do. Random bytes are shortest as single bytes.
@@ -87,9 +95,16 @@ impl Tokens {
     }
 
     /// Returns up to `count` candidates for the next round, the best first. Stops after about `most_bytes` bytes.
-    fn best<'t>(&self, texts: impl Iterator<Item = &'t [u8]>, most_bytes: usize, count: usize) -> Vec<u64> {
-        let (mut uses, mut pairs, mut read) = (vec![0_u32; self.words.len()], Vec::new(), 0);
+    fn best<'t>(
+        &self,
+        texts: impl Iterator<Item = &'t [u8]>,
+        most_bytes: usize,
+        count: usize,
+        Pairs { all: pairs, counts }: &mut Pairs,
+    ) -> Vec<u64> {
+        let (mut uses, mut read) = (vec![0_u32; self.words.len()], 0);
         for text in texts {
+            give_way();
             let mut before = (0, 0);
             self.for_each_token(text, |number, bytes, length| {
                 uses[usize::from(number)] += 1;
@@ -103,13 +118,13 @@ impl Tokens {
                 break;
             }
         }
-        let mut counts = HashMap::<u64, u32>::with_capacity(pairs.len() / 2);
-        pairs.into_iter().for_each(|pair| *counts.entry(pair).or_default() += 1);
+        pairs.drain(..).for_each(|pair| *counts.entry(pair).or_default() += 1);
         // No pair is a token, since that would have been the longest one.
         let gain = |word: u64, count: u32, bonus| (Reverse(u64::from(count) * ((word >> 56) + bonus)), word);
         let proven = self.words.iter().zip(uses).filter(|(word, uses)| **word >> 56 > 1 && *uses > 0);
-        let repeated = counts.into_iter().filter(|(_, count)| *count > 1);
-        let mut gains: Vec<_> = proven.map(|(word, uses)| gain(*word, uses, PROVEN_BYTES)).collect();
+        let repeated = counts.drain().filter(|(_, count)| *count > 1);
+        let mut gains = Vec::with_capacity(self.words.len() + count);
+        gains.extend(proven.map(|(word, uses)| gain(*word, uses, PROVEN_BYTES)));
         gains.extend(repeated.map(|(word, count)| gain(word, count, 0)));
         if count < gains.len() {
             gains.select_nth_unstable(count);

@@ -7,6 +7,7 @@ use super::row_packer::{ROWS_AHEAD, target_of};
 use super::{PackedRows, StaysPlain, UnpackedRow, Wanted};
 use crate::format::sections::shard::ShardRows;
 use crate::wire::{EMPTY_STRUCT, StructReader, are_equal, prefetch_values};
+use crate::workers::give_way;
 
 /// The bits of a pointer that hold its distance.
 const DISTANCE_BITS: u64 = 0xFFFF_FFFC;
@@ -26,6 +27,7 @@ impl PackedRows {
         }
         let mut unpacked = UnpackedRow::default();
         for slot in 0..rows.len() {
+            give_way();
             if slot + ROWS_AHEAD < rows.len() {
                 prefetch_values(rows.row(plain, slot + ROWS_AHEAD));
             }

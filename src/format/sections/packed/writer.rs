@@ -10,6 +10,7 @@ use super::row_packer::RowPacker;
 use super::{BLOCK_SLOTS, FORMAT, HEAD_WORDS, PackError, PackedRows, ROOT, StaysPlain};
 use crate::format::sections::shard::ShardRows;
 use crate::segment::Segment;
+use crate::workers::give_way;
 
 /// The start of each row is kept in memory until the end.
 const MAX_SLOTS: u32 = 1 << 21;
@@ -36,6 +37,7 @@ pub fn pack(plain: &[u64], out: &mut dyn Write) -> Result<[u8; HEAD_BYTES], Pack
     let (mut rows, mut before) = (packer.rows(), BitWriter::default());
     let (mut starts, mut end) = (Vec::<u32>::with_capacity(slots as usize), 0);
     for slot in 0..slots {
+        give_way();
         let length = rows.pack(slot)?;
         // An unused slot repeats the row before it.
         if !(slot as usize).is_multiple_of(BLOCK_SLOTS) && rows.bits.bytes() == before.bytes() {
@@ -70,7 +72,8 @@ pub fn pack(plain: &[u64], out: &mut dyn Write) -> Result<[u8; HEAD_BYTES], Pack
 
 /// As [`pack`], into memory. The caller must [verify](PackedRows::verify) the result.
 pub(crate) fn pack_in_memory(plain: &[u64]) -> Result<PackedRows, PackError> {
-    let mut bytes = Vec::new();
+    // Few sections outgrow this, and the unused part takes no memory.
+    let mut bytes = Vec::with_capacity(size_of_val(plain) / 2);
     let head = pack(plain, &mut bytes)?;
     bytes[..HEAD_BYTES].copy_from_slice(&head);
     let framed: Vec<u64> = bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
