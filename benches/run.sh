@@ -17,6 +17,18 @@ bench_sizes() {
     cargo bench --locked -p hollowcast-benches --bench sizes -- ${CASES:-}
 }
 
+bench_growth() {
+    local suffix=so
+    [ "$(uname)" != Darwin ] || suffix=dylib
+    choose_program
+    cargo build --release --locked -p hollowcast-benches --example growth-probe
+    cargo build --release --locked -p hollowcast-python -p hollowcast-node
+    HOLLOWCAST_PROBE=$target/release/examples/growth-probe \
+        HOLLOWCAST_EXTENSION=$target/release/libhollowcast_python.$suffix \
+        HOLLOWCAST_ADDON=$(realpath "$target/release/libhollowcast_node.$suffix") \
+        python3 -uB benches/growth/growth.py "$program" "${options[@]}"
+}
+
 bench_uploads() {
     cargo bench --profile examples --locked -p hollowcast-benches --bench sizes -- --uploads "${RECORDS:-1000000}"
 }

@@ -1,0 +1,43 @@
+"""The features of the command line. Measuring them also creates the dataset for the other interfaces."""
+
+from host import Cost, Costs, Host
+from inputs import TYPE, Size, key, write_merge, write_release
+
+OF_TYPE = ("--type", TYPE)
+# Short commands run this often, and the fastest run counts.
+RUNS = 3
+
+
+def change_one(host: Host, stock: int) -> Cost:
+    return host.run("set", key(1), f"stock={stock}", *OF_TYPE)
+
+
+def measure(host: Host, size: Size) -> Costs:
+    """Publishes three versions that change all records, and then `size.versions` that change one."""
+
+    def fastest(command: str, *arguments: str) -> Cost:
+        return min((host.run(command, *arguments) for _ in range(RUNS)), key=lambda cost: cost.seconds)
+
+    keys = [f"--key=T{number}=id" for number in range(size.types)]
+    first, second = (write_release(host.folder, size, stock) for stock in (0, 1))
+    costs = {
+        "first publish": host.run("publish", *first, *keys),
+        "publish without changes": host.run("publish", *first),
+        "publish with all changed": host.run("publish", *second),
+        "merge into every record": host.run("publish", "--merge", write_merge(host.folder, size, 2)),
+    }
+    changes = [change_one(host, -1 - number) for number in range(size.versions)]
+    return costs | {
+        "change one record": min(changes[-RUNS:], key=lambda cost: cost.seconds),
+        "start on a new host": host.run("get", key(0), *OF_TYPE, state="state-new"),
+        "read one record": fastest("get", key(0), *OF_TYPE),
+        "scan": fastest("find", "stock<0", *OF_TYPE),
+        "export": host.run("export", *OF_TYPE),
+        "diff of all records": host.run("diff", "1", "2"),
+        "diff of one record": fastest("diff"),
+        "history": fastest("history", key(1), *OF_TYPE),
+        "versions": fastest("versions"),
+        "schema": fastest("schema"),
+        "status": fastest("status"),
+        "verify": host.run("verify"),
+    }

@@ -1,0 +1,7 @@
+module probe
+
+go 1.24
+
+require hollowcast v0.0.0
+
+replace hollowcast => ../../../bindings/go
