@@ -254,10 +254,13 @@ pub mod signing {
 }
 
 pub mod state {
+    pub use crate::schema::legs::MAX_REFERENCES;
     pub use crate::state::comparison::{ComparisonQueue, RowComparison, Stored};
     pub use crate::state::hash_order::HashWindow;
     pub use crate::state::index::{DeclaredIndex, EXCLUSIVE, Floor, Overlaps, fold_case};
+    pub use crate::state::reference_field::ReferenceField;
     pub use crate::state::row_set::{RowId, RowSet};
+    pub use crate::state::verdicts::Verdicts;
 
     pub mod scan {
         pub use crate::state::scan::{

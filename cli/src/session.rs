@@ -10,7 +10,7 @@ use hollowcast::identity::user_and_host;
 use hollowcast::internal::loader::{Chain, Loaded, VersionLoader, VersionName};
 use hollowcast::internal::log::LogEntry;
 use hollowcast::internal::prelude::*;
-use hollowcast::schema::TypeFilter;
+use hollowcast::schema::{Schema, TypeFilter};
 use hollowcast::state::Table;
 use hollowcast::{Dataset, Error, ErrorKind, Operator, State, Version};
 
@@ -77,12 +77,29 @@ impl Session {
 
     /// Loads the version `name`, or for `None` the one that consumers without a ring get (keeps semantics 21).
     pub(crate) async fn load_served(&self, name: Option<VersionName>) -> Result<Loaded> {
+        let (chain, version) = self.find_served(name).await?;
+        Ok(self.loader.load(&chain, version, None).await?.for_reading())
+    }
+
+    /// As [`Session::load_served`], with the types that `choose` finds in the schema of that version.
+    pub(crate) async fn load_served_types(
+        &self,
+        name: Option<VersionName>,
+        choose: impl FnOnce(&Schema) -> Vec<String>,
+    ) -> Result<Loaded> {
+        let (chain, version) = self.find_served(name).await?;
+        let loader = |types: Vec<String>| self.loader.clone().with_types(TypeFilter::only(types));
+        let types = choose(Box::pin(loader(Vec::new()).load(&chain, version, None)).await?.state.schema());
+        Ok(Box::pin(loader(types).load(&chain, version, None)).await?.for_reading())
+    }
+
+    async fn find_served(&self, name: Option<VersionName>) -> Result<(Chain, Option<Version>)> {
         let chain = self.chain().await?;
         let version = match name {
             Some(name) => Some(resolve(&chain, name).await?),
             None => served_version(chain.entry())?,
         };
-        Ok(self.loader.load(&chain, version, None).await?.for_reading())
+        Ok((chain, version))
     }
 }
 

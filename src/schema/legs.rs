@@ -2,6 +2,8 @@
 
 use super::model::{Field, Schema, StructIndex, TypeIndex};
 
+/// The most references that a path follows.
+pub const MAX_REFERENCES: usize = 8;
 /// Follows the path of a text whose words are indexed.
 pub(crate) const WORDS: &str = ":words";
 

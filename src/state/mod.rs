@@ -47,6 +47,7 @@ mod read_check;
 mod recheck;
 mod records;
 mod reference;
+pub(crate) mod reference_field;
 mod replay;
 pub(crate) mod row;
 pub(crate) mod row_set;
@@ -62,6 +63,7 @@ mod together;
 mod typed;
 mod typed_part;
 mod typed_reference;
+pub(crate) mod verdicts;
 mod view;
 pub(crate) mod wanted;
 

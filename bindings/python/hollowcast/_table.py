@@ -218,8 +218,8 @@ class Table(_Rows[R]):
         Args:
             filters: As for `hollowcast find`: `"country=IS"`, `"elevation>1000"` (also `!=`, `<`, `<=`, `>=`),
                 `"name^=Kef"` (begins with), `"city~=ulm"` (any letter case), `"iata=null"`,
-                `"released.year=1972"` (nested), `"genres=Drama"` (any element of a list). Quote arbitrary text
-                as JSON: `f"name={json.dumps(name)}"`.
+                `"released.year=1972"` (nested), `"genres=Drama"` (any element of a list), `"brand.name=Acme"`
+                (through a reference). Quote arbitrary text as JSON: `f"name={json.dumps(name)}"`.
             select: The top-level fields to return, as dicts. Default: the records of this table.
             sort: The fields to sort by. `"-elevation"` sorts downwards; null is always last.
             limit: The most records to return.

@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::Dataset;
 use hollowcast::advice::escaped;
-use hollowcast::internal::loader::VersionName;
+use hollowcast::internal::loader::{Loaded, VersionName};
 use hollowcast::internal::rules;
 use hollowcast::schema::Schema;
 use hollowcast::state::Row;
@@ -36,6 +36,7 @@ const BATCH: usize = 1 << 14;
   iata=null  iata!=null     has no value, or has one; 'iata=\"null\"' is text
   released.year=1972        a nested field
   genres=Drama              any element of a list
+  brand.name=Acme           a field of the record that a reference leads to
 
 Examples:
   hollowcast find ./data/airports country=IS 'elevation>1000'
@@ -83,9 +84,7 @@ impl Find {
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let conditions = self.filters.iter().map(|text| condition(text)).collect::<Result<Vec<_>>>()?;
         let dataset = self.dataset.open(common)?;
-        let session =
-            Session::open(&dataset, common)?.keeping_packed_rows().of_type(self.type_name.as_deref());
-        let loaded = session.load_served(self.version).await?;
+        let loaded = self.load(Session::open(&dataset, common)?.keeping_packed_rows(), &conditions).await?;
         let (state, schema) = (&loaded.state, loaded.state.schema());
         let name = table_of(state, self.type_name.as_deref())?.name();
         let index = schema.find_type(name).expect("a table is of a type of its schema");
@@ -111,6 +110,19 @@ impl Find {
             print_rows(schema, name, &found.rows, selection.as_ref())?;
         }
         Ok(exit::DONE)
+    }
+
+    /// Loads the type, and those to which the conditions follow references.
+    async fn load(&self, session: Session, conditions: &[Condition]) -> Result<Loaded> {
+        let has_paths = conditions.iter().any(|condition| condition.field.contains('.'));
+        let Some(name) = self.type_name.as_ref().filter(|_| has_paths) else {
+            return session.of_type(self.type_name.as_deref()).load_served(self.version).await;
+        };
+        let types = |schema: &Schema| {
+            let reached = schema.find_type(name).map(|index| Query::types_reached(schema, index, conditions));
+            reached.into_iter().flatten().chain([name.clone()]).collect()
+        };
+        session.load_served_types(self.version, types).await
     }
 
     /// Reads the stored rules on periods, if the question is for a range. They need not be readable.

@@ -33,6 +33,7 @@ mod field_readers;
 mod find;
 mod fleet;
 mod folders;
+mod following;
 mod formats;
 mod full_disk;
 mod generated;

@@ -16,7 +16,7 @@ pub(super) fn check(schema: &Schema, record: &RecordType, condition: &Condition)
     if matches!(condition.operator, Operator::Equal | Operator::NotEqual | Operator::BeginsWith) {
         return Ok(());
     }
-    check_order(record, condition, &[Path::find(schema, record, &condition.field)?])
+    check_order(condition, &[Path::follow(schema, record, &condition.field)?])
 }
 
 /// Refuses a condition in the spelling of another language.
@@ -39,18 +39,15 @@ pub fn check_search(schema: &Schema, record_type: TypeIndex, line: &str) -> Resu
 }
 
 /// Refuses to order the plain texts among some fields by a value that is no text. Dates such as `2026-03-04` have the order of texts.
-pub(super) fn check_order(
-    record: &RecordType,
-    asked: &Condition,
-    fields: &[Path<'_>],
-) -> Result<(), FilterError> {
+pub(super) fn check_order(asked: &Condition, fields: &[Path<'_>]) -> Result<(), FilterError> {
     let plain = fields.iter().filter(|path| path.value_type() == Type::Text && path.label().is_none());
     let mut columns: Vec<_> = plain.map(Path::column).collect();
     columns.dedup();
     let Some(apparent) = type_of_value(asked).filter(|it| !columns.is_empty() && !it.is_iso_date()) else {
         return Ok(());
     };
-    let mut key = record.key.iter().map(|field| Path::of_key(fields[0].schema, record, field));
+    let Path { schema, record, .. } = fields[0];
+    let mut key = record.key.iter().map(|field| Path::of_key(schema, record, field));
     let problem = apparent.range_problem(&columns);
     // A key cannot have floats.
     let is_key = key.any(|path| columns.contains(&path.column()));

@@ -1,19 +1,20 @@
 //! Finds the records that can match, without a scan.
 
-use std::ops::Bound::{self, Excluded, Included};
+use std::ops::Bound::Included;
 
 use hollowcast::State;
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::Type;
 use hollowcast::state::{
-    Index, IndexDefinition, IndexField, IndexKind, IndexValue, IntervalDefinition, IntervalIndex, Row, Table,
+    Index, IndexDefinition, IndexField, IndexValue, IntervalDefinition, IntervalIndex, Row, Search, Table,
 };
 
-use super::Operator::{self, AtLeast, AtMost, BeginsWith, Equal, Greater, Less};
+use super::Operator::{self, AtLeast, AtMost, Equal, Greater, Less};
 use super::comparison::{Comparison, Operand};
 use super::containing::Enclosure;
 use super::sort::Sort;
+use super::term::{Next, Term, borrowed, index_value};
 
 /// An index is used if it leaves at most one of so many records. Each of its rows costs a cache miss, while a scan
 /// reads them in sequence.
@@ -24,7 +25,6 @@ const FEW: usize = 1000;
 const MANY: usize = 1 << 18;
 
 type Rows<'s> = Box<dyn Iterator<Item = Row<'s>> + 's>;
-type KeyBound<'c> = Option<Bound<Vec<IndexValue<'c>>>>;
 
 /// The records that a query tests instead of all.
 #[derive(Default)]
@@ -34,6 +34,8 @@ pub(super) struct Candidates<'s> {
     pub(super) interval_index: Option<&'s IntervalDefinition>,
     /// The number of all matches, if `rows` has only the first ones.
     pub(super) matches: Option<u64>,
+    /// Whether all comparisons are known to hold for `rows`.
+    pub(super) is_exact: bool,
 }
 
 /// Finds the candidates for some comparisons.
@@ -68,24 +70,16 @@ impl<'s, 'c> Planner<'s, 'c> {
             return Planner { comparisons: &ranges, ..*self }.in_order(sort, after, limit);
         }
         let (field, is_descending) = sort.first().filter(|_| limit <= self.most)?;
-        self.indexes().find_map(|index| {
-            let at = index.fields().iter().position(|known| known.name() == field)?;
-            let equal = index.fields()[..at].iter().map(|field| self.value(index, field, Equal));
-            let equal = equal.collect::<Option<Vec<_>>>()?;
-            let (from, to) = self.bounds(index, &equal);
-            let used = at + usize::from(from.is_some()) + usize::from(to.is_some());
-            let is_exact = |known: &Comparison| {
-                known.ignores_case == (index.ignores_case() && known.has_plain_texts)
-                    && index.fields()[..=at].iter().any(|field| field.name() == known.field)
-            };
-            if used != self.comparisons.len()
-                || !self.comparisons.iter().all(is_exact)
+        self.indexes().filter(|index| !index.follows_references()).find_map(|index| {
+            let term = Term::new(index, self.comparisons.iter())?;
+            let Term { equal, next: Next::Range([from, to]), .. } = &term else { return None };
+            if index.fields()[equal.len()].name() != field
+                || !self.comparisons.iter().all(|known| term.implies(known))
                 || has_lists(index.fields())
             {
                 return None;
             }
-            let [from, to] = limits(&equal, from, to)?;
-            let (from, to) = (borrowed(&from), borrowed(&to));
+            let (from, to) = (borrowed(from), borrowed(to));
             let rows = || index.range(from, to).ok();
             // An index has NaN after all numbers, but it matches no range.
             let holds = |row: Row<'_>| {
@@ -112,59 +106,97 @@ impl<'s, 'c> Planner<'s, 'c> {
                 }
             }
             let (index, matches) = (Some(index.definition()), Some(index.count(from, to).ok()?));
-            Some(Candidates { rows: first, index, interval_index: None, matches })
+            Some(Candidates { rows: first, index, matches, ..Candidates::default() })
         })
     }
 
-    /// Returns the records of the index that leaves the fewest. They include all matches.
-    pub(super) fn by_index(&self, enclosure: Option<&Enclosure>) -> Option<Candidates<'s>> {
+    /// Returns exactly the matches if indexes answer all comparisons, or only their number if `counts_only`. Otherwise
+    /// returns the records of the search that leaves the fewest. They include all matches.
+    pub(super) fn by_index(
+        &self,
+        enclosure: Option<&Enclosure>,
+        counts_only: bool,
+    ) -> Option<Candidates<'s>> {
+        let mut searches = self.searches();
+        if let Some(at) = searches.iter().position(|(_, found)| found.is_exact) {
+            let (search, found) = searches.swap_remove(at);
+            if counts_only {
+                return Some(Candidates { matches: Some(search.count()), ..found });
+            }
+            searches = vec![(search, found)];
+        }
         let intervals = self.state.interval_indexes().iter();
         let intervals = intervals.filter(|index| index.definition().type_name() == self.table.name());
         let intervals = intervals.filter_map(|index| {
-            Some((self.search_intervals(index, enclosure)?, index.fields(), None, Some(index.definition())))
+            let found = Candidates { interval_index: Some(index.definition()), ..Candidates::default() };
+            Some((Box::new(self.search_intervals(index, enclosure)?.into_iter()) as Rows<'s>, found))
         });
-        let others = self
-            .indexes()
-            .filter_map(|index| Some((self.search(index)?, index.fields(), Some(index.definition()), None)));
+        let others = searches
+            .into_iter()
+            .filter_map(|(search, found)| Some((Box::new(search.rows().ok()?) as Rows<'s>, found)));
         let (mut best, mut most) = (None, self.most);
-        for (rows, fields, index, interval_index) in intervals.chain(others) {
+        for (rows, found) in intervals.chain(others) {
             let rows: Vec<Row<'_>> = rows.take(most + 1).collect();
             if rows.len() <= most {
                 most = rows.len();
-                best = Some((fields, Candidates { rows, index, interval_index, matches: None }));
+                best = Some(Candidates { rows, ..found });
             }
         }
-        let (fields, mut best) = best?;
-        if has_lists(fields) {
-            // A record is found once for each matching element.
-            best.rows.sort_unstable_by_key(Row::identity);
-            best.rows.dedup_by_key(|row| row.identity());
-        }
-        Some(best)
+        best
     }
 
-    /// Searches by the values of the leading fields, and by a range or a beginning of the next one. Returns `None` if the index does not help.
-    fn search(&self, index: &'s Index) -> Option<Rows<'s>> {
-        // A key pairs the values of the same element, but two conditions can match different elements.
-        let second_list = index.fields().iter().enumerate().filter(|(_, field)| field.is_in_list()).nth(1);
-        let fields = second_list.map_or(index.fields(), |(at, _)| &index.fields()[..at]);
-        let equal: Vec<_> = fields.iter().map_while(|field| self.value(index, field, Equal)).collect();
-        if let Some(next) = fields.get(equal.len()).filter(|_| index.definition().kind == IndexKind::Sorted) {
-            if let Some(beginning) = self.value(index, next, BeginsWith) {
-                return Some(Box::new(index.starting_with(&[&equal[..], &[beginning]].concat()).ok()?));
+    /// Returns the searches that find all matches, each with what is known about its rows.
+    ///
+    /// The first one combines all terms that have one key. Each other term stands alone, because beside a narrow term
+    /// it would still cost the time for all its rows.
+    fn searches(&self) -> Vec<(Search<'s>, Candidates<'s>)> {
+        let (keys, others): (Vec<_>, Vec<_>) =
+            self.terms().into_iter().partition(|(term, _)| term.is_one_key());
+        let groups = [&keys[..]].into_iter().chain(others.chunks(1));
+        let searches = groups.filter_map(|terms| {
+            let ((first, alone), rest) = terms.split_first()?;
+            let search = rest.iter().try_fold(alone.clone(), |search, (term, _)| term.add_to(search))?;
+            let narrowest = match rest {
+                [] => first,
+                _ => &terms.iter().rev().min_by_key(|(_, alone)| alone.count())?.0,
+            };
+            let is_implied =
+                |known| terms.iter().any(|(term, _)| term.implies(known) && !term.may_reach_nan());
+            let (index, is_exact) =
+                (Some(narrowest.index.definition()), self.comparisons.iter().all(is_implied));
+            Some((search, Candidates { index, is_exact, ..Candidates::default() }))
+        });
+        searches.collect()
+    }
+
+    /// Returns the terms that the indexes accept, each with a search for it alone. If a field has several comparisons,
+    /// each of them gets its turn.
+    fn terms(&self) -> Vec<(Term<'s, 'c>, Search<'s>)> {
+        let mut terms: Vec<(Term<'s, 'c>, _)> = Vec::new();
+        for (at, first) in self.comparisons.iter().enumerate() {
+            let (before, rest) = self.comparisons.split_at(at);
+            if at > 0 && before.iter().all(|known| known.field != first.field) {
+                continue;
             }
-            let (from, to) = self.bounds(index, &equal);
-            if let Some([from, to]) = limits(&equal, from, to) {
-                return Some(Box::new(index.range(borrowed(&from), borrowed(&to)).ok()?));
+            for term in self.indexes().filter_map(|index| Term::new(index, rest.iter().chain(before))) {
+                if !terms.iter().any(|(known, _)| known.is_same(&term))
+                    && let Some(alone) =
+                        self.state.search(self.table.name()).ok().and_then(|all| term.add_to(all))
+                {
+                    terms.push((term, alone));
+                }
             }
         }
-        // A hash index refuses a search without all of its fields.
-        Some(Box::new(index.find(&equal).ok().filter(|_| !equal.is_empty())?))
+        terms
     }
 
     /// Searches for the value that a network or prefix must contain, or that lies between the two fields. Returns `None` if there is none,
     /// or if no comparison gives the value of a field that must be equal.
-    fn search_intervals(&self, index: &'s IntervalIndex, enclosure: Option<&Enclosure>) -> Option<Rows<'s>> {
+    fn search_intervals(
+        &self,
+        index: &'s IntervalIndex,
+        enclosure: Option<&Enclosure>,
+    ) -> Option<Vec<Row<'s>>> {
         let ignores_case = index.definition().ignores_case();
         let (equal, fields) = index.fields().split_at(index.definition().equal_fields().len());
         let equal = equal.iter().map(|field| {
@@ -194,36 +226,26 @@ impl<'s, 'c> Planner<'s, 'c> {
             }
             _ => return None,
         };
-        let rows: Vec<Row<'s>> = index.find_for(&equal, point).ok()?.take(self.most + 1).collect();
-        Some(Box::new(rows.into_iter()))
+        let mut rows: Vec<Row<'s>> = index.find_for(&equal, point).ok()?.take(self.most + 1).collect();
+        (rows.len() <= self.most).then_some(())?;
+        if has_lists(index.fields()) {
+            // A record is found once for each matching element.
+            rows.sort_unstable_by_key(Row::identity);
+            rows.dedup_by_key(|row| row.identity());
+        }
+        Some(rows)
     }
 
-    /// Returns the lower and the upper bound of the field after those that are `equal`.
-    fn bounds(&self, index: &Index, equal: &[IndexValue<'c>]) -> (KeyBound<'c>, KeyBound<'c>) {
-        let next = &index.fields()[equal.len()];
-        let key = |operator| Some([equal, &[self.value(index, next, operator)?]].concat());
-        let bound = |excluded, included| key(excluded).map(Excluded).or_else(|| key(included).map(Included));
-        let from = bound(Greater, AtLeast);
-        let to = bound(Less, AtMost).filter(|_| from.is_none() || !next.is_in_list());
-        (from, to)
-    }
-
-    /// Returns the value with which `operator` compares a field of an index.
-    fn value(&self, index: &Index, field: &IndexField, operator: Operator) -> Option<IndexValue<'c>> {
-        let found =
-            self.on(field.name(), &[operator]).find(|known| known.suits_index(index.ignores_case()))?;
-        index_value(field, &found.operand)
-    }
-
-    /// Iterates over the comparisons of `field` with one of `operators`.
+    /// Iterates over the comparisons of a record's own `field` with one of `operators`.
     fn on(&self, field: &str, operators: &[Operator]) -> impl Iterator<Item = &'c Comparison> {
-        self.comparisons
-            .iter()
-            .filter(move |known| known.field == field && operators.contains(&known.operator))
+        self.comparisons.iter().filter(move |known| {
+            known.field == field && !known.follows_references && operators.contains(&known.operator)
+        })
     }
 
     fn indexes(&self) -> impl Iterator<Item = &'s Index> {
-        self.state.indexes().iter().filter(|index| index.definition().type_name == self.table.name())
+        let indexes = self.state.indexes().iter();
+        indexes.filter(|index| index.definition().type_name == self.table.name() && !index.has_words())
     }
 }
 
@@ -241,30 +263,6 @@ pub(super) fn most_candidates(table: &Table, conditions: usize, by_columns: usiz
     (records / selectivity).clamp(FEW, MANY).max(records / SELECTIVITY)
 }
 
-/// Returns the limits of the keys between two bounds, without nulls. Returns `None` without any bound.
-fn limits<'c>(
-    equal: &[IndexValue<'c>],
-    from: KeyBound<'c>,
-    to: KeyBound<'c>,
-) -> Option<[Bound<Vec<IndexValue<'c>>>; 2]> {
-    (from.is_some() || to.is_some()).then_some(())?;
-    let from = from.unwrap_or_else(|| Excluded([equal, &[IndexValue::Null]].concat()));
-    Some([from, to.unwrap_or_else(|| Included(equal.to_vec()))])
-}
-
-fn borrowed<T>(bound: &Bound<Vec<T>>) -> Bound<&[T]> {
-    bound.as_ref().map(Vec::as_slice)
-}
-
 fn has_lists(fields: &[IndexField]) -> bool {
     fields.iter().any(IndexField::is_in_list)
-}
-
-fn index_value<'c>(field: &IndexField, operand: &'c Operand) -> Option<IndexValue<'c>> {
-    Some(match operand {
-        Operand::Null => IndexValue::Null,
-        Operand::Number { text, .. } | Operand::Fraction { text, .. } => IndexValue::Text(text),
-        Operand::Bytes(bytes) if *field.value_type() == Type::Data => IndexValue::Data(bytes),
-        Operand::Bytes(bytes) => IndexValue::Text(str::from_utf8(bytes).ok()?),
-    })
 }

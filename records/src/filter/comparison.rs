@@ -1,17 +1,21 @@
 //! A condition that is compiled for a schema.
 
-use hollowcast::internal::state::fold_case;
+use std::sync::Arc;
+
+use hollowcast::State;
 use hollowcast::internal::state::scan::{ColumnField, ColumnTest, ColumnValue, Member, Number, Ranks};
+use hollowcast::internal::state::{ReferenceField, fold_case};
 use hollowcast::internal::wire::{StructReader, WireError};
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
 
 use super::condition::has_form;
+use super::following::Way;
 use super::number::{WordTest, matching_ranks, ranks_beside_fraction};
 use super::path::Path;
 use super::route::{Route, Value};
 use super::spelling::advice_after_misfit;
 use super::{Condition, FilterError, Operator};
-use crate::ingest::{Fault, bytes_of_base64, cell_bits, plain_duration};
+use crate::ingest::{Fault, KeyParser, bytes_of_base64, cell_bits, plain_duration};
 
 /// Compares the values at a path with an operand.
 #[derive(Clone, Debug)]
@@ -32,6 +36,14 @@ pub(super) struct Comparison {
     pub(super) ignores_case: bool,
     /// Whether an index that ignores letter case folds this field.
     pub(super) has_plain_texts: bool,
+    /// Whether the field is one of other records.
+    pub(super) follows_references: bool,
+    /// The pointer of the record that leads to the field, unless that lies in the row.
+    pointer: Option<u16>,
+    /// Set if `route` does not begin in the tested record, or if there is a `composite` reference.
+    way: Option<Arc<Way>>,
+    /// The compared field, if the operand has the bytes of a whole key for it.
+    composite: Option<Arc<ReferenceField>>,
 }
 
 /// The value of a condition, in the type of its field.
@@ -65,15 +77,67 @@ pub(super) struct RowComparison {
 impl Comparison {
     /// Returns the pointer of the record that leads to the field, unless that lies in the row.
     pub(super) fn pointer(&self) -> Option<u16> {
-        self.route.pointer()
+        self.pointer
     }
 
+    /// Compiles a condition on a field of the record itself.
     pub(super) fn new(
         schema: &Schema,
         record: &RecordType,
         condition: &Condition,
     ) -> Result<Self, FilterError> {
-        let path = Path::find(schema, record, condition.compared(schema, record))?;
+        Self::at(&Path::find(schema, record, condition.compared(schema, record))?, record, condition)
+    }
+
+    /// Compiles a condition that may follow references, or compare a composite one with a key. The result is only for
+    /// the records of `state`.
+    pub(super) fn following(
+        state: &State,
+        record: &RecordType,
+        condition: &Condition,
+    ) -> Result<Self, FilterError> {
+        let schema = state.schema();
+        let path = Path::follow(schema, record, condition.compared(schema, record))?;
+        let key = condition.value.as_ref().filter(|_| condition.operator == Operator::Equal);
+        let own = match key.zip(path.composite_reference()) {
+            Some((key, reference)) => Self::of_key(&path, record, condition, (reference, key))?,
+            None => Self::at(&path, record, condition)?,
+        };
+        if path.crossed.is_empty() && own.composite.is_none() {
+            return Ok(own);
+        }
+        let way = Some(Arc::new(Way::new(state, &path, own.pointer)?));
+        let pointer = path.crossed.first().map_or(own.pointer, |first| first.pointer);
+        Ok(Self { way, pointer, column_field: None, ..own })
+    }
+
+    /// Compares a composite reference with the text of a key. Conditions on its fields could match different elements
+    /// of a list.
+    fn of_key(
+        path: &Path<'_>,
+        record: &RecordType,
+        condition: &Condition,
+        (reference, key): (ReferenceField, &str),
+    ) -> Result<Self, FilterError> {
+        let (schema, target) = (path.schema, reference.target);
+        let key = KeyParser::new(schema, target).and_then(|keys| keys.parse(key)).map_err(|_| {
+            FilterError::Misfit {
+                condition: condition.clone(),
+                value_type: path.type_name(),
+                expected: format!(
+                    "null, or a key of {} in the form {}",
+                    schema.record_type(target).name,
+                    schema.key_names(target).join(",")
+                ),
+            }
+        })?;
+        let of_struct = Self::at(path, record, &Condition { value: None, ..condition.clone() })?;
+        Ok(Self { operand: Operand::Bytes(key), composite: Some(Arc::new(reference)), ..of_struct })
+    }
+
+    /// Compiles a condition on the field at `path`, which begins in `record`.
+    fn at(path: &Path<'_>, record: &RecordType, condition: &Condition) -> Result<Self, FilterError> {
+        let schema = path.schema;
         let (value_type, operator) = (path.value_type(), condition.operator);
         let label = path.text_label();
         let (ignores_case, has_plain_texts) =
@@ -98,7 +162,7 @@ impl Comparison {
             value_type: path.type_name(),
             expected: expected + &advice_after_misfit(schema, record, condition).unwrap_or_default(),
         })?;
-        let route = Route::new(&path);
+        let route = Route::new(path);
         let column_field = route.column_field(label.as_ref());
         let by_value = match (label, &operand) {
             (Some(label), Operand::Bytes(text)) => Some((label.clone(), label.sort_key(text).into_owned())),
@@ -116,6 +180,10 @@ impl Comparison {
             field: path.name(),
             operator,
             operand,
+            follows_references: !path.crossed.is_empty(),
+            pointer: route.pointer(),
+            way: None,
+            composite: None,
             route,
             column_field,
             by_value,
@@ -174,7 +242,7 @@ impl Comparison {
 
     /// Returns the faster form of this comparison, if it has one.
     pub(super) fn within_row(&self) -> Option<RowComparison> {
-        RowComparison::new(&self.route, self.ranks, self.matches_null)
+        RowComparison::new(&self.route, self.ranks, self.matches_null).filter(|_| self.way.is_none())
     }
 
     /// Returns the form of this comparison that a column answers, if it has one.
@@ -195,7 +263,23 @@ impl Comparison {
 
     #[inline]
     pub(super) fn holds(&self, record: StructReader<'_>) -> Result<bool, WireError> {
+        match &self.way {
+            Some(way) => self.holds_along(way, record),
+            None => self.holds_here(record),
+        }
+    }
+
+    #[inline]
+    fn holds_here(&self, record: StructReader<'_>) -> Result<bool, WireError> {
         self.route.any(record, &mut |value| self.matches(value))
+    }
+
+    #[inline(never)]
+    fn holds_along(&self, way: &Way, record: StructReader<'_>) -> Result<bool, WireError> {
+        way.any(record, &|end| match (&self.composite, &self.operand) {
+            (Some(reference), Operand::Bytes(key)) => way.has_key(reference, end, key),
+            _ => self.holds_here(end),
+        })
     }
 
     /// Whether all values at the path match. An empty list has none that does not.

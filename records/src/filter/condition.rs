@@ -87,7 +87,7 @@ impl Operator {
 impl Condition {
     /// Returns the path of the field in a type: without the `~` of `~=`, unless that belongs to the name.
     pub(crate) fn compared(&self, schema: &Schema, record: &RecordType) -> &str {
-        let find = |field| Path::find(schema, record, field).ok();
+        let find = |field| Path::follow(schema, record, field).ok();
         let Some(bare) = self.field.strip_suffix('~').filter(|_| self.operator == Operator::Equal) else {
             return &self.field;
         };

@@ -71,7 +71,7 @@ impl Containing {
                 "a day without a time, because a range that ends with a date ends when that day begins",
             ));
         }
-        check_order(record, &asked, &paths)?;
+        check_order(&asked, &paths)?;
         let end = |field: &str, operator| {
             let condition = Condition { field: field.to_owned(), operator, ..asked.clone() };
             Comparison::new(schema, record, &condition).map(Comparison::or_null)

@@ -52,6 +52,24 @@ pub enum FilterError {
         /// How it would be read, and how to write it.
         explanation: String,
     },
+    /// A path leaves its record, where only a filter can follow it.
+    #[error(
+        "{path} lies behind the reference {reference}, which only a filter can follow; use the record's own fields"
+    )]
+    BehindReference {
+        /// The dotted path.
+        path: String,
+        /// The first reference on it.
+        reference: String,
+    },
+    /// A path leads into a type that is not loaded whole.
+    #[error("cannot follow {path}: {reason}")]
+    Unreachable {
+        /// The dotted path.
+        path: String,
+        /// What is missing, and how to load it.
+        reason: String,
+    },
     /// A field to sort by has no single value.
     #[error("cannot sort by {path}: expected a field with a single value, found a list or a struct")]
     Unsortable {

@@ -19,6 +19,7 @@
 //! ```
 //!
 //! Texts with a [logical type](hollowcast::schema::Logical) compare by value. The path `prices.DE` leads to the value of the key `DE` in a map.
+//! A path continues through a reference, as in `source.maintainer.name`. It has no value if that is null or dangles.
 //!
 //! A condition holds if any value at its path matches, so an empty list matches none. Null differs from every value, and is neither less nor greater.
 
@@ -28,6 +29,7 @@ mod comparison;
 mod condition;
 pub(crate) mod containing;
 mod error;
+mod following;
 mod number;
 mod path;
 mod query;
@@ -35,6 +37,7 @@ mod route;
 mod selection;
 mod sort;
 pub(crate) mod spelling;
+mod term;
 pub(crate) mod values;
 
 pub use condition::{Condition, Operator, conditions_and_words};

@@ -1,5 +1,6 @@
-//! Finds fields by their dotted names, also within lists.
+//! Finds fields by their dotted names, also within lists and behind references.
 
+use hollowcast::internal::state::{MAX_REFERENCES, ReferenceField};
 use hollowcast::schema::{
     Field, FieldKind, FieldPath, Logical, RecordType, Schema, StructDefinition, StructIndex, Type,
 };
@@ -14,6 +15,10 @@ const SIMILAR: f64 = 0.8;
 /// The fields that lead from a record to a value.
 pub(super) struct Path<'s> {
     pub(super) schema: &'s Schema,
+    /// The references that lead to `record`. Only [`Path::follow`] finds any.
+    pub(super) crossed: Vec<ReferenceField>,
+    /// The type in which the steps begin.
+    pub(super) record: &'s RecordType,
     /// Each field with its struct or group. The group of an optional field is followed by its value.
     pub(super) steps: Vec<(&'s StructDefinition, &'s Field)>,
     /// The names as a printed record has them.
@@ -31,14 +36,47 @@ pub(super) struct Name {
 }
 
 impl<'s> Path<'s> {
-    fn empty(schema: &'s Schema) -> Self {
-        Self { schema, steps: Vec::new(), names: Vec::new(), keys: Vec::new() }
+    fn empty(schema: &'s Schema, record: &'s RecordType) -> Self {
+        Self { schema, crossed: Vec::new(), record, steps: Vec::new(), names: Vec::new(), keys: Vec::new() }
     }
 
-    /// Finds a field by names in files or in the schema. Names in files may contain dots; the longest matching name wins.
-    pub(super) fn find(schema: &'s Schema, record: &RecordType, text: &str) -> Result<Self, FilterError> {
-        let mut path = Self::empty(schema);
-        let (mut parent, mut rest) = (schema.structure(record.structure), text);
+    /// Finds a field of the record itself by names in files or in the schema. Names in files may contain dots; the
+    /// longest matching name wins.
+    pub(super) fn find(schema: &'s Schema, record: &'s RecordType, text: &str) -> Result<Self, FilterError> {
+        let path = Self::follow(schema, record, text)?;
+        match path.crossed.first() {
+            Some(first) => {
+                Err(FilterError::BehindReference { path: path.name(), reference: first.name.clone() })
+            }
+            None => Ok(path),
+        }
+    }
+
+    /// As [`Path::find`], but a name that a record lacks is sought in the target of the reference before it.
+    pub(super) fn follow(schema: &'s Schema, first: &'s RecordType, text: &str) -> Result<Self, FilterError> {
+        let (mut crossed, mut record, mut rest) = (Vec::new(), first, text);
+        while crossed.len() <= MAX_REFERENCES {
+            let error = match Self::within(schema, record, rest, (first, text)) {
+                Ok(path) => return Ok(Self { crossed, ..path }),
+                Err(error) => error,
+            };
+            let reference =
+                schema.find_type(&record.name).and_then(|at| ReferenceField::first(schema, at, rest));
+            let Some((reference, Some(behind))) = reference else { return Err(error) };
+            (record, rest) = (schema.record_type(reference.target), behind);
+            crossed.push(reference);
+        }
+        Err(FilterError::Malformed { text: text.to_owned(), expected: "a path through at most 8 references" })
+    }
+
+    /// Finds the `rest` of a path in one record. An error names the `first` type and the whole `text`.
+    fn within(
+        schema: &'s Schema,
+        record: &'s RecordType,
+        mut rest: &str,
+        (first, text): (&RecordType, &str),
+    ) -> Result<Self, FilterError> {
+        let (mut path, mut parent) = (Self::empty(schema, record), schema.structure(record.structure));
         while path.names.len() < MAX_NAMES {
             let is_of_entries = path.label() == Some(&Logical::Map);
             let (field, behind, name) = match first_field(schema, parent, rest) {
@@ -50,7 +88,7 @@ impl<'s> Path<'s> {
                     path.keys.push((path.steps.len() - 1, key.to_owned()));
                     (&parent.fields[1], behind, Name { text: key.into(), is_of_entries: false })
                 }
-                None => return Err(unknown(record, parent, text, rest)),
+                None => return Err(unknown(first, parent, text, rest)),
             };
             path.names.push(name);
             path.steps.push((parent, field));
@@ -64,8 +102,8 @@ impl<'s> Path<'s> {
     }
 
     /// Returns the path of a field of the key.
-    pub(super) fn of_key(schema: &'s Schema, record: &RecordType, key: &FieldPath) -> Self {
-        let mut path = Self::empty(schema);
+    pub(super) fn of_key(schema: &'s Schema, record: &'s RecordType, key: &FieldPath) -> Self {
+        let mut path = Self::empty(schema, record);
         let mut parent = schema.structure(record.structure);
         for index in &key.0 {
             let field = &parent.fields[usize::from(*index)];
@@ -78,7 +116,16 @@ impl<'s> Path<'s> {
 
     /// Returns the dotted name in files and output.
     pub(super) fn name(&self) -> String {
-        self.names.iter().map(|name| name.text.as_str()).collect::<Vec<_>>().join(".")
+        let references = self.crossed.iter().map(|reference| reference.name.as_str());
+        references.chain(self.names.iter().map(|name| name.text.as_str())).collect::<Vec<_>>().join(".")
+    }
+
+    /// Returns the reference at which the path ends, if that is a struct with the fields of a key.
+    pub(super) fn composite_reference(&self) -> Option<ReferenceField> {
+        let is_struct = matches!(self.value_type(), Type::Struct(_)) && self.keys.is_empty();
+        let record_type = self.schema.find_type(&self.record.name).filter(|_| is_struct)?;
+        let name = self.names.iter().map(|name| name.text.as_str()).collect::<Vec<_>>().join(".");
+        ReferenceField::first(self.schema, record_type, &name).map(|(reference, _)| reference)
     }
 
     /// Returns the name of the column in files, with `[]` for the elements of a list and the entries of a map.

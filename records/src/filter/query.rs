@@ -10,7 +10,7 @@ use std::time::Instant;
 
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::wire::{StructReader, WireError};
-use hollowcast::schema::TypeIndex;
+use hollowcast::schema::{Schema, TypeIndex};
 use hollowcast::state::{IndexDefinition, IntervalDefinition, Row, Table};
 use hollowcast::{Result, State};
 use rayon::prelude::*;
@@ -19,6 +19,7 @@ use super::candidates::{Candidates, Planner, most_candidates};
 use super::comparison::{Comparison, RowComparison};
 use super::containing::{Containing, Enclosure};
 use super::number::WordTest;
+use super::path::Path;
 use super::sort::{Sort, Sortable, first_word};
 use super::{Condition, FilterError, ambiguity};
 
@@ -79,6 +80,8 @@ struct Matches<'s> {
 impl<'s> Query<'s> {
     /// Asks for all records for which all conditions hold, in the order of their keys.
     ///
+    /// The types to which a condition follows references must be loaded whole.
+    ///
     /// # Panics
     /// Panics if the state was loaded without this type.
     pub fn new(
@@ -103,7 +106,7 @@ impl<'s> Query<'s> {
             deadline: None,
         };
         for condition in conditions {
-            query.require(Comparison::new(schema, record, condition)?);
+            query.require(Comparison::following(state, record, condition)?);
             ambiguity::check(schema, record, condition)?;
         }
         Ok(query)
@@ -173,14 +176,31 @@ impl<'s> Query<'s> {
     /// # Errors
     /// `Corrupt` for a malformed record.
     pub fn find(&self) -> Result<Found<'s>> {
-        let Some(Candidates { rows, index, interval_index, matches }) = self.candidates(usize::MAX) else {
-            return self.scan(0..usize::MAX);
-        };
-        let found = if rows.iter().any(Row::is_packed) {
-            self.search_packed(&rows)?
-        } else {
+        let Some(candidates) = self.candidates(usize::MAX) else { return self.scan(0..usize::MAX) };
+        self.among(candidates, |query, rows| {
+            if rows.iter().any(Row::is_packed) {
+                return query.search_packed(rows);
+            }
             let parts = rows.chunks(CANDIDATES_PER_PART).map(|rows| rows.iter().copied());
-            self.finish(self.search_all(parts.collect())?, None)
+            Ok(query.finish(query.search_all(parts.collect())?, None))
+        })
+    }
+
+    /// Lets `search` test and sort the candidates. It gets a query without conditions if all of them match.
+    fn among(
+        &self,
+        candidates: Candidates<'s>,
+        search: impl FnOnce(&Self, &[Row<'s>]) -> Result<Found<'s>, WireError>,
+    ) -> Result<Found<'s>> {
+        let Candidates { rows, index, interval_index, matches, is_exact } = candidates;
+        let found = if is_exact && self.tests.is_empty() {
+            let all = Self::new(self.state, self.record_type, &[])?;
+            search(
+                &Self { sort: self.sort.clone(), after: self.after.clone(), limit: self.limit, ..all },
+                &rows,
+            )?
+        } else {
+            search(self, &rows)?
         };
         Ok(Found { index, interval_index, matches: matches.unwrap_or(found.matches), ..found })
     }
@@ -197,7 +217,11 @@ impl<'s> Query<'s> {
         let planner = Planner { state: self.state, table: self.table, comparisons: &self.comparisons, most };
         let in_order =
             || self.tests.is_empty().then(|| planner.in_order(&self.sort, &self.after, self.limit))?;
-        planner.by_key(&key).or_else(in_order).or_else(|| planner.by_index(self.enclosure.as_ref()))
+        let counts_only = self.limit == 0 && self.tests.is_empty();
+        planner
+            .by_key(&key)
+            .or_else(in_order)
+            .or_else(|| planner.by_index(self.enclosure.as_ref(), counts_only))
     }
 
     /// Finds the matches in a range of [`Table::parts`], in parallel.
@@ -363,14 +387,19 @@ impl<'s> Query<'s> {
     }
 
     /// As [`Query::find`], but on the calling thread and without any pool. Returns `None` unless the key or an
-    /// index leaves at most `most_candidates` records.
+    /// index leaves at most `most_candidates` records, or indexes count the matches.
     pub fn find_among_few(&self, most_candidates: usize) -> Result<Option<Found<'s>>> {
-        let Some(Candidates { rows, index, interval_index, matches }) = self.candidates(most_candidates)
-        else {
-            return Ok(None);
-        };
-        let found = self.search_few(&rows)?;
-        Ok(Some(Found { index, interval_index, matches: matches.unwrap_or(found.matches), ..found }))
+        self.candidates(most_candidates).map(|few| self.among(few, Self::search_few)).transpose()
+    }
+
+    /// Returns the names of the types to which `conditions` follow references.
+    #[must_use]
+    pub fn types_reached(schema: &Schema, record_type: TypeIndex, conditions: &[Condition]) -> Vec<String> {
+        let record = schema.record_type(record_type);
+        let paths =
+            conditions.iter().filter_map(|it| Path::follow(schema, record, it.compared(schema, record)).ok());
+        let references = paths.flat_map(|path| path.crossed);
+        references.map(|reference| schema.record_type(reference.target).name.clone()).collect()
     }
 }
 

@@ -63,7 +63,7 @@ impl Misspelling {
             // Names are case-insensitive in SQL.
             [name, &name.to_lowercase()]
                 .into_iter()
-                .find_map(|name| Some(Path::find(schema, record, name).ok()?.name()))
+                .find_map(|name| Some(Path::follow(schema, record, name).ok()?.name()))
         };
         let later = later_conditions(text, text.len() - value.len(), &field_of);
         let starts = [0].into_iter().chain(later.iter().copied());

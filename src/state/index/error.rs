@@ -1,12 +1,12 @@
 //! Errors of indexes.
 
 use super::definition::MAX_FIELDS;
-use super::path::MAX_REFERENCES;
 use super::plan::MAX_RECORD_KEYS;
 use crate::cache::CacheError;
 use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
 use crate::part::Part;
+use crate::schema::legs::MAX_REFERENCES;
 use crate::schema::{LogicalError, SchemaError};
 use crate::state::TableMismatch;
 use crate::wire::WireError;

@@ -3,13 +3,10 @@
 use super::error::Problem;
 use super::references::ReferenceKeys;
 use super::{IndexDefinition, IndexField, IndexKind};
-use crate::schema::legs::Legs;
+use crate::schema::legs::{Legs, MAX_REFERENCES};
 use crate::schema::{Schema, TypeIndex};
 use crate::state::TableMismatch;
 use crate::wire::ReferencePlan;
-
-/// The most references that a path follows.
-pub(super) const MAX_REFERENCES: usize = 8;
 
 /// The fields of an index, and the way to the type that has them.
 pub(super) struct IndexedPaths {

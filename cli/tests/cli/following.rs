@@ -1,0 +1,137 @@
+//! Filters and pages that follow references.
+
+use hollowcast::consumer::Memory;
+use hollowcast::state::IndexDefinition;
+use hollowcast::{Consumer, Dataset};
+use hollowcast_records::filter::{Condition, Query};
+
+use crate::support::{RunResult, Sandbox};
+
+const OWNERS: &str = "id,name,born\na,Ada,1815\nl,Lin,\n";
+const SHOPS: &str = "id,owner,city,floor\n7,a,Bonn,10\n8,l,Ulm,x\n9,gone,Ulm,\n";
+const ITEMS: &str = "maker,code,title\nacme,c1,Kettle\nacme,c2,Cup\nbolt,c1,Nut\nbolt,c2,Screw\n";
+/// Order 3 has a null shop, order 4 a missing one, and order 5 one whose owner is missing.
+const ORDERS: &str = r#"
+{"id":1,"shop":7,"also":[8,9],"items":[{"maker":"acme","code":"c1"},{"maker":"bolt","code":"c2"}],"parent":2}
+{"id":2,"shop":8,"also":[7,7],"items":[{"maker":"acme","code":"c2"}],"parent":1}
+{"id":3,"shop":null,"also":[],"items":[],"parent":null}
+{"id":4,"shop":99,"also":[99,8],"items":[{"maker":"none","code":"c1"}],"parent":4}
+{"id":5,"shop":9,"also":[],"items":[],"parent":3}"#;
+
+/// Filters, and the orders that match them.
+const CASES: &[(&str, &[u64])] = &[
+    ("shop.city=Ulm", &[2, 5]),
+    ("shop.city!=Ulm", &[1]),
+    ("shop.floor=null", &[5]),
+    ("shop.owner.name=Ada", &[1]),
+    ("shop.owner.name~=LIN", &[2]),
+    ("shop.owner.name^=", &[1, 2]),
+    ("shop.owner.born=null", &[2]),
+    ("shop.owner.born<1900 id<2", &[1]),
+    ("shop.owner.born<1900 id=2", &[]),
+    ("shop.id>7", &[2, 5]),
+    ("shop>7", &[2, 4, 5]),
+    ("also.owner.name=Lin", &[1, 4]),
+    ("also.owner.name=Ada", &[2]),
+    ("also.city=Ulm also.owner=gone", &[1]),
+    ("also.owner=l also.owner=gone", &[1]),
+    ("items.maker=none", &[4]),
+    ("items.title=Cup", &[2]),
+    ("items.maker=acme items.code=c2", &[1, 2]),
+    ("items=acme,c2", &[2]),
+    ("items=none,c1", &[4]),
+    ("parent.parent.id=1", &[1]),
+    ("parent.parent.parent.parent.parent.parent.parent.shop.city=Bonn", &[2]),
+];
+
+fn orders() -> Sandbox {
+    let sandbox = Sandbox::new();
+    let files = [
+        ("Owner", "csv", OWNERS),
+        ("Shop", "csv", SHOPS),
+        ("Item", "csv", ITEMS),
+        ("Order", "jsonl", ORDERS.trim()),
+    ];
+    let files = files.map(|(name, format, content)| {
+        format!("{name}={}", sandbox.file(&format!("{name}.{format}"), content).display())
+    });
+    let options = "--key=Owner=id --key=Shop=id --key=Item=maker,code --key=Order=id --reference=Shop.owner=Owner \
+                   --reference=Order.shop=Shop --reference=Order.also=Shop --reference=Order.items=Item \
+                   --reference=Order.parent=Order";
+    let arguments: Vec<_> = files.iter().map(String::as_str).chain(options.split_whitespace()).collect();
+    sandbox.run("publish", &arguments).succeeds();
+    sandbox
+}
+
+fn find(sandbox: &Sandbox, line: &str) -> RunResult {
+    sandbox.run("find", &line.split(' ').chain(["--type=Order"]).collect::<Vec<_>>())
+}
+
+#[test]
+fn a_filter_finds_the_records_whose_references_lead_to_a_match() {
+    let sandbox = orders();
+    for (line, expected) in CASES {
+        let found = find(&sandbox, line).succeeds().lines();
+        assert_eq!(
+            found.iter().map(|order| order["id"].as_u64().unwrap()).collect::<Vec<_>>(),
+            *expected,
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn a_mistake_behind_a_reference_names_the_whole_path() {
+    let sandbox = orders();
+    for (line, error) in [
+        ("shop.owner.nam=Ada", "Order has no field shop.owner.nam; did you mean shop.owner.name?"),
+        ("shop.owner.born=old", "shop.owner.born has the type"),
+        ("shop.floor>2", "shop.floor>2: "),
+        (
+            "shop.city=Ulm,shop.owner.name=Ada",
+            "pass each condition separately: shop.city=Ulm shop.owner.name=Ada",
+        ),
+        ("items=acme", "a key of Item in the form maker,code"),
+        ("--sort=shop.city", "shop.city lies behind the reference shop, which only a filter can follow"),
+        ("--select=shop.city", "which only a filter can follow"),
+        ("parent.parent.parent.parent.parent.parent.parent.parent.shop.city=Ulm", "at most 8 references"),
+    ] {
+        find(&sandbox, line).fails(2, &[error]);
+    }
+    sandbox.run("rules", &["--require", "Order:shop.city!=null"]).fails(2, &["only a filter can follow"]);
+}
+
+#[tokio::test]
+async fn indexes_along_paths_change_no_answer_and_a_renamed_target_does() {
+    let sandbox = orders();
+    let builder = || {
+        Consumer::builder(&Dataset::open(sandbox.dataset().to_str().unwrap()).unwrap()).memory(Memory::Heap)
+    };
+    let paths =
+        ["shop.city", "shop.floor", "shop.owner.name", "shop.owner.born", "also.owner", "items.title"];
+    let indexed =
+        paths.iter().fold(builder(), |all, path| all.index(IndexDefinition::sorted(*path, "Order", [*path])));
+    let indexed = indexed.index(IndexDefinition::hash("both", "Order", ["also.city", "also.owner"]));
+    let (plain, indexed) = (builder().start().await.unwrap(), Box::pin(indexed.start()).await.unwrap());
+    let ask = |consumer: &Consumer, line: &str| -> hollowcast::Result<(Vec<u64>, u64)> {
+        let state = consumer.state();
+        let conditions: Vec<Condition> = line.split(' ').map(|filter| filter.parse().unwrap()).collect();
+        let query = || Query::new(&state, state.schema().find_type("Order").unwrap(), &conditions);
+        let (found, orders) = (query()?.find()?, state.records("Order")?);
+        assert_eq!(query()?.limit(0).find()?.matches, found.rows.len() as u64, "{line}");
+        let ids = found.rows.iter().map(|row| orders.key(*row).unwrap().to_string().parse().unwrap());
+        Ok((ids.collect(), found.searched))
+    };
+    for (line, expected) in CASES {
+        assert_eq!(ask(&indexed, line).unwrap().0, *expected, "{line}");
+    }
+    sandbox.run("set", &["l", "name=Ada", "--type=Owner"]).succeeds();
+    for (consumer, searched) in [(&plain, 5), (&indexed, 2)] {
+        consumer.refresh().await.unwrap();
+        assert_eq!(ask(consumer, "shop.owner.name=Ada").unwrap(), (vec![1, 2], searched));
+    }
+    let narrow = Box::pin(builder().types(["Order", "Shop"]).start()).await.unwrap();
+    assert_eq!(ask(&narrow, "shop.city=Bonn").unwrap().0, [1]);
+    let error = ask(&narrow, "shop.owner.name=Ada").unwrap_err().to_string();
+    assert!(error.starts_with("cannot follow shop.owner.name: type Owner was filtered out"), "{error}");
+}
