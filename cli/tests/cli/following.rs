@@ -135,3 +135,45 @@ async fn indexes_along_paths_change_no_answer_and_a_renamed_target_does() {
     let error = ask(&narrow, "shop.owner.name=Ada").unwrap_err().to_string();
     assert!(error.starts_with("cannot follow shop.owner.name: type Owner was filtered out"), "{error}");
 }
+
+#[cfg(feature = "services")]
+#[test]
+fn the_page_of_a_record_links_to_its_targets_and_to_the_records_that_refer_to_it() {
+    let sandbox = orders();
+    let mut command = sandbox.command("serve");
+    let service =
+        crate::support::service::Service::spawn(&sandbox, "serve", command.arg("--listen=127.0.0.1:0"));
+    service.answers("/api/airports/Order?q=shop.owner.name%3DAda&select=id", r#""records":[{"id":1}]"#);
+    // Returns the address of the link with this text.
+    let link = |page: &str, text: &str| {
+        let page = service.get(page).replace("<bdi>", "").replace("</bdi>", "");
+        let (before, after) =
+            page.split_once(&format!("\">{text}</a>")).unwrap_or_else(|| panic!("{text}: {page}"));
+        (
+            before.rsplit('"').next().unwrap().replace("&amp;", "&"),
+            after.starts_with(" <span class=\"none\">not in"),
+        )
+    };
+    for (order, text, address, is_missing) in [
+        (1, "Shop 7", "Shop/7", false),
+        (1, "Shop 9", "Shop/9", false),
+        (1, "Item bolt,c2", "Item/bolt%2Cc2", false),
+        (1, "Order 2", "Order/2", false),
+        (4, "Shop 99", "Shop/99", true),
+    ] {
+        let expected = (format!("/airports/{address}?version=1"), is_missing);
+        assert_eq!(link(&format!("/airports/Order/{order}"), text), expected);
+    }
+    assert!(!service.get("/airports/Order/3").contains("Refers to"));
+    for (page, text, keys) in [
+        ("Shop/8", "Order by shop", r#"[{"id":2}]"#),
+        ("Shop/8", "Order by also", r#"[{"id":1},{"id":4}]"#),
+        ("Item/acme,c2", "Order by items", r#"[{"id":2}]"#),
+        ("Owner/a", "Shop by owner", r#"[{"id":7}]"#),
+    ] {
+        let (search, _) = link(&format!("/airports/{page}"), text);
+        assert!(service.get(&search).starts_with("HTTP/1.1 200"), "{search}");
+        let found = service.get(&format!("/api{search}&select=id"));
+        assert!(found.contains(&format!("\"records\":{keys}")), "{found}");
+    }
+}

@@ -22,6 +22,7 @@ mod former;
 mod frame;
 mod holds;
 mod json;
+mod links;
 mod live;
 mod part;
 mod record;
@@ -311,11 +312,13 @@ async fn record(mut visit: Visit) -> Result<Response, Failure> {
         }
         history => (history.map_err(|error| visit.failure(&error))?, None),
     };
+    let links = view.links(&names.type_name, &names.key).map_err(|error| visit.failure(&error))?;
     let record = record::Record {
         type_name: &names.type_name,
         key: &names.key,
         version: view.version(),
         content: content.as_deref(),
+        links: &links,
         history: &history,
         history_error: history_error.as_ref(),
     };

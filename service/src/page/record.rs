@@ -7,9 +7,10 @@ use super::change::{self, Extent};
 use super::json::{self, Json};
 use super::subject::{Page, Subject, Tab};
 use super::words::count;
-use super::{difference, events, text};
+use super::{difference, events, links, text};
 use crate::read::ReadError;
 use crate::read::answers::{Change, RecordChange, RecordHistory};
+use crate::read::links::Links;
 
 /// The number of changed fields that the first sentence names.
 const NAMED_FIELDS: usize = 5;
@@ -22,6 +23,7 @@ pub(super) struct Record<'a> {
     pub(super) version: u64,
     /// The content in this version; `None` if it has no such record.
     pub(super) content: Option<&'a RawValue>,
+    pub(super) links: &'a Links,
     pub(super) history: &'a RecordHistory,
     /// Why the history could not be read.
     pub(super) history_error: Option<&'a ReadError>,
@@ -143,6 +145,7 @@ impl Record<'_> {
                         }
                     }
                 }
+                (links::of_record(subject, self.links))
             }
         }
     }

@@ -16,6 +16,7 @@ use crate::read::answers::{
     Problem, RecordChange, RecordHistory, Rollout, RolloutState, Time, Timeline, TypeDifference, TypeSummary,
     VersionSummary,
 };
+use crate::read::links::{Links, Referrers, Targets};
 
 const HOSTILE: &str = "\"><script>alert(1)</script>&lt;\u{202e}";
 
@@ -218,11 +219,22 @@ fn hostile_records_stay_text() {
         change(14, Change::Added { record: record.clone() }),
     ];
     let history = RecordHistory { changes, oldest: 1, is_complete: true };
+    let hostile = || HOSTILE.to_owned();
+    let links = Links {
+        targets: vec![Targets {
+            field: hostile(),
+            type_name: hostile(),
+            keys: vec![(hostile(), true)],
+            more: 1,
+        }],
+        referrers: vec![Referrers { field: hostile(), type_name: hostile(), filter: hostile() }],
+    };
     let shown = record::Record {
         type_name: HOSTILE,
         key: HOSTILE,
         version: 15,
         content: Some(&record),
+        links: &links,
         history: &history,
         history_error: None,
     };

@@ -16,6 +16,7 @@ mod history;
 mod holds;
 mod known;
 mod lineage;
+pub(crate) mod links;
 mod listing;
 mod named;
 mod older;

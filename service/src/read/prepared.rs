@@ -66,6 +66,10 @@ impl Prepared {
         plan.zip(self.state.held(name)).ok_or_else(|| self.unknown_type(name))
     }
 
+    pub(super) fn plan(&self, index: TypeIndex) -> &TypePlan {
+        &self.plans.types[index.0 as usize]
+    }
+
     #[cold]
     fn unknown_type(&self, name: &str) -> ReadError {
         if self.state.schema().find_type(name).is_some() {
@@ -101,6 +105,11 @@ impl TypePlan {
     /// Returns the bytes of a key.
     pub(super) fn key(&self, text: &str) -> Result<Vec<u8>, ReadError> {
         Ok(self.keys.as_ref().map_err(Clone::clone)?.parse(text)?)
+    }
+
+    /// Reverses [`TypePlan::key`]. Returns `None` for a type without a key.
+    pub(super) fn key_text(&self, key: &[u8]) -> Option<String> {
+        Some(self.keys.as_ref().ok()?.text(key).into_owned())
     }
 
     /// Appends the bytes of a key to `out`.
