@@ -3,12 +3,14 @@
 //! A [`JsonParser`] converts a line to a [`Document`], a flat sequence of tokens in reused buffers. Numbers stay text until the type of their field is known,
 //! so that they keep all digits: `18446744073709551616` does not become a float, and a `Float32` is rounded only once.
 //!
-//! This parser has 14 % of the instructions of a first publish. `serde_json` keeps the digits only through `RawValue`, and the publish then needs 19 % more
-//! instructions for flat records and 51 % more for nested ones. With `jiter` 0.11, which keeps them too, it needs 8 % and 6 % more.
+//! `jiter` reads the syntax. Compared with a parser that is written for these tokens, it costs a first publish about
+//! 8 % more instructions for flat records, and 6 % for nested ones. `serde_json` keeps the digits only through
+//! `RawValue`, and costs 19 % and 51 %.
 
 mod document;
 mod edits;
 mod parse;
+mod syntax;
 #[cfg(test)]
 pub(in crate::ingest) mod tests;
 

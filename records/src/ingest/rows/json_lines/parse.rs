@@ -1,9 +1,10 @@
-//! Parses a line to tokens.
+//! Turns the values that `jiter` finds in a line into tokens.
 
-use hollowcast::tools::json::plain_length;
+use jiter::{Jiter, Peek};
 
 use super::document::{Document, Piece, Token};
-use super::{COMMENT, MAX_DEPTH, MAX_LINE};
+use super::syntax::{self, NAME, NUMBER, VALUE};
+use super::{MAX_DEPTH, MAX_LINE};
 use crate::ingest::bytes::{Fault, shown};
 
 /// Above this number of members, duplicates are found by sorting.
@@ -56,12 +57,9 @@ impl JsonParser {
         if line.len() > LONG_LINE {
             self.reserve_for(line)?;
         }
-        let mut cursor = Cursor { line: text, at: 0, parser: self };
-        cursor.skip_space();
-        if cursor.at == line.len() {
-            return Ok(None);
-        }
-        cursor.record()?;
+        let mut jiter = Jiter::new(line).with_allow_inf_nan();
+        let Ok(first) = jiter.peek() else { return Ok(None) };
+        Cursor { line: text, jiter, base: 0, parser: self }.record(first)?;
         Ok(Some(text))
     }
 
@@ -72,6 +70,17 @@ impl JsonParser {
         self.tokens.try_reserve_exact(most).map_err(|_| {
             Fault::value("a record whose values fit into memory", format!("about {most} values: split it"))
         })
+    }
+
+    /// Returns the place of a string that `jiter` has read. Only one with escapes lies outside of the line.
+    #[inline(always)]
+    fn keep(&mut self, line: &str, text: &str) -> Piece {
+        let start = text.as_ptr().addr().wrapping_sub(line.as_ptr().addr());
+        if start < line.len() {
+            return Piece::in_line(start, start + text.len());
+        }
+        self.unescaped.push_str(text);
+        Piece::unescaped(self.unescaped.len() - text.len(), self.unescaped.len())
     }
 
     fn clear(&mut self) {
@@ -86,54 +95,55 @@ impl JsonParser {
 
 struct Cursor<'a, 'p> {
     line: &'a str,
-    at: usize,
+    /// Reads the line from the byte `base` on.
+    jiter: Jiter<'a>,
+    base: usize,
     parser: &'p mut JsonParser,
 }
 
 impl Cursor<'_, '_> {
-    fn record(&mut self) -> Result<(), Fault> {
-        match self.peek() {
-            Some(b'{') => self.object(1)?,
-            Some(b'[') => {
+    fn record(&mut self, first: Peek) -> Result<(), Fault> {
+        match first {
+            Peek::Object => self.object(1)?,
+            Peek::Array => {
                 return Err(self.expected("one object per line (the format `json` reads arrays)"));
             }
             _ => return Err(self.expected("one object per line")),
         }
-        self.skip_space();
-        if self.at == self.line.len() { Ok(()) } else { Err(self.expected("the end of the line")) }
+        self.jiter.finish().map_err(|_| self.expected("the end of the line"))
     }
 
     #[inline(always)]
-    fn value(&mut self, depth: u32) -> Result<(), Fault> {
-        match self.peek() {
-            Some(b'"') => {
-                self.at += 1;
-                let piece = self.text()?;
-                self.parser.tokens.push(Token::Text(piece));
-                Ok(())
-            }
-            Some(b'-' | b'0'..=b'9') => self.number(),
-            Some(b'{') => self.object(depth + 1),
-            Some(b'[') => self.list(depth + 1),
-            Some(b't') => self.word("true", Token::Bool(true)),
-            Some(b'f') => self.word("false", Token::Bool(false)),
-            Some(b'n') => self.word("null", Token::Null),
-            _ => self.bare_null("a value"),
-        }
+    fn value(&mut self, first: Peek, depth: u32) -> Result<(), Fault> {
+        let (line, start) = (self.line, self.at());
+        let token = match first {
+            Peek::Object => return self.object(depth + 1),
+            Peek::Array => return self.list(depth + 1),
+            Peek::String => self.jiter.known_str().map(|text| Token::Text(self.parser.keep(line, text))),
+            Peek::True | Peek::False => self.jiter.known_bool(first).map(Token::Bool),
+            Peek::Null => self.jiter.known_null().map(|()| Token::Null),
+            _ => Ok(self.number(first, start)?),
+        };
+        self.parser.tokens.push(token.map_err(|error| syntax::in_value(line, start, self.base, &error))?);
+        Ok(())
     }
 
     fn object(&mut self, depth: u32) -> Result<(), Fault> {
         let opened = self.open(depth)?;
-        let outer_names = self.parser.names.len();
+        let (line, outer_names) = (self.line, self.parser.names.len());
         let (mut count, mut filter) = (0, 0);
-        if !self.take(b'}') {
-            loop {
-                self.member(depth, outer_names, &mut filter)?;
-                count += 1;
-                if !self.has_next(b'}', "`,` or `}`")? {
-                    break;
-                }
-            }
+        loop {
+            let start = self.at();
+            let name = if count == 0 { self.jiter.known_object() } else { self.jiter.next_key() };
+            let Some(name) = name.map_err(|error| syntax::between(line, start, self.base, &error, NAME))?
+            else {
+                break;
+            };
+            let name = self.parser.keep(line, name);
+            self.name(name, start, outer_names, &mut filter)?;
+            let first = self.jiter.peek().map_err(|_| self.expected(VALUE))?;
+            self.value(first, depth)?;
+            count += 1;
         }
         if count as usize > FEW_MEMBERS {
             self.refuse_duplicates(outer_names)?;
@@ -146,13 +156,7 @@ impl Cursor<'_, '_> {
 
     /// `filter` is a Bloom filter of the earlier names in the object, which saves most comparisons with them.
     #[inline(always)]
-    fn member(&mut self, depth: u32, outer_names: usize, filter: &mut u64) -> Result<(), Fault> {
-        self.skip_space();
-        let start = self.at;
-        if !self.take(b'"') {
-            return Err(self.expected("a member's name in double quotes"));
-        }
-        let name = self.text()?;
+    fn name(&mut self, name: Piece, start: usize, outer_names: usize, filter: &mut u64) -> Result<(), Fault> {
         let bits = match name.is_unescaped() {
             true => u64::MAX,
             false => 1 << ((u32::from(self.line.as_bytes()[name.start()]) + 11 * name.len) % 64),
@@ -160,32 +164,28 @@ impl Cursor<'_, '_> {
         if *filter & bits != 0 {
             let names = &self.parser.names[outer_names..];
             if names.len() < FEW_MEMBERS && names.iter().any(|known| self.same(*known, name)) {
-                return Err(self.duplicate(start, name));
+                return Err(self.duplicate(start + self.line[start..].find('"').unwrap_or(0), name));
             }
         }
         *filter |= bits;
         self.parser.names.push(name);
         self.parser.tokens.push(Token::Text(name));
-        self.skip_space();
-        if !self.take(b':') {
-            return Err(self.expected("`:`"));
-        }
-        self.skip_space();
-        self.value(depth)
+        Ok(())
     }
 
     fn list(&mut self, depth: u32) -> Result<(), Fault> {
         let opened = self.open(depth)?;
         let mut count = 0;
-        if !self.take(b']') {
-            loop {
-                self.skip_space();
-                self.value(depth)?;
-                count += 1;
-                if !self.has_next(b']', "`,` or `]`")? {
-                    break;
-                }
-            }
+        loop {
+            let start = self.at();
+            let first = if count == 0 { self.jiter.known_array() } else { self.jiter.array_step() };
+            let Some(first) =
+                first.map_err(|error| syntax::between(self.line, start, self.base, &error, VALUE))?
+            else {
+                break;
+            };
+            self.value(first, depth)?;
+            count += 1;
         }
         let end = self.parser.tokens.len() as u32;
         self.parser.tokens[opened] = Token::List { count, end };
@@ -196,142 +196,33 @@ impl Cursor<'_, '_> {
     #[inline(always)]
     fn open(&mut self, depth: u32) -> Result<usize, Fault> {
         if depth > MAX_DEPTH {
-            return Err(Fault::syntax(self.at, format!("at most {MAX_DEPTH} levels"), "one more"));
+            let at = self.at();
+            return Err(Fault::syntax(at, format!("at most {MAX_DEPTH} levels"), "one more"));
         }
-        self.at += 1;
-        self.skip_space();
         self.parser.tokens.push(Token::Null);
         Ok(self.parser.tokens.len() - 1)
     }
 
-    /// Reads the separator after an element. Returns whether another element follows.
-    #[inline(always)]
-    fn has_next(&mut self, close: u8, expected: &'static str) -> Result<bool, Fault> {
-        self.skip_space();
-        if self.take(b',') {
-            return Ok(true);
+    /// Reads a number, or one of [`PYTHON_WORDS`] that stands for null.
+    fn number(&mut self, first: Peek, start: usize) -> Result<Token, Fault> {
+        let line = self.line;
+        let is_numeric = matches!(first.into_inner(), b'-' | b'0'..=b'9');
+        let refused = || syntax::expected(line, start, if is_numeric { NUMBER } else { VALUE });
+        if self.jiter.next_number_bytes().is_err() {
+            // `jiter` refuses more than 4,300 digits before the point, so a new one begins after such a number.
+            self.base = start + number_length(&line.as_bytes()[start..]).ok_or_else(refused)?.0;
+            self.jiter = Jiter::new(&line.as_bytes()[self.base..]).with_allow_inf_nan();
         }
-        if self.take(close) { Ok(false) } else { Err(self.expected(expected)) }
-    }
-
-    fn number(&mut self) -> Result<(), Fault> {
-        let rest = &self.line.as_bytes()[self.at..];
-        let Some((len, is_integer)) = number_length(rest) else {
-            return self.bare_null("a JSON number");
-        };
-        let piece = Piece::in_line(self.at, self.at + len);
-        self.parser.tokens.push(Token::Number { piece, is_integer });
-        self.at += len;
-        if matches!(self.peek(), Some(b'0'..=b'9' | b'.' | b'+' | b'-' | b'a'..=b'z' | b'A'..=b'Z' | b'_')) {
-            self.at -= len;
-            return Err(self.expected("a JSON number"));
+        let (text, rest) = line.as_bytes()[start..].split_at(self.at() - start);
+        if !text.last().is_some_and(u8::is_ascii_digit) {
+            let is_null = self.parser.bare_nulls.iter().any(|null| null.as_bytes() == text);
+            return is_null.then_some(Token::Null).ok_or_else(refused);
         }
-        Ok(())
-    }
-
-    #[cold]
-    fn bare_null(&mut self, expected: &'static str) -> Result<(), Fault> {
-        match PYTHON_WORDS.into_iter().find(|word| self.line[self.at..].starts_with(word)) {
-            Some(word) if self.parser.bare_nulls.iter().any(|null| null == word) => {
-                self.word(word, Token::Null)
-            }
-            _ => Err(self.expected(expected)),
+        if rest.first().is_some_and(|next| next.is_ascii_alphanumeric() || b".+-_".contains(next)) {
+            return Err(refused());
         }
-    }
-
-    fn word(&mut self, word: &'static str, token: Token) -> Result<(), Fault> {
-        if !self.line.as_bytes()[self.at..].starts_with(word.as_bytes()) {
-            return Err(self.expected("a value"));
-        }
-        self.at += word.len();
-        self.parser.tokens.push(token);
-        Ok(())
-    }
-
-    /// Reads a string after its opening quote.
-    #[inline(always)]
-    fn text(&mut self) -> Result<Piece, Fault> {
-        let (bytes, start) = (self.line.as_bytes(), self.at);
-        let end = start + plain_length(&bytes[start..]);
-        if bytes.get(end) == Some(&b'"') {
-            self.at = end + 1;
-            return Ok(Piece::in_line(start, end));
-        }
-        let from = self.parser.unescaped.len();
-        self.at = end;
-        self.unescape(start)?;
-        Ok(Piece::unescaped(from, self.parser.unescaped.len()))
-    }
-
-    /// Reads the rest of the string that begins at `start`, and appends all of it to the unescaped strings.
-    #[cold]
-    fn unescape(&mut self, mut start: usize) -> Result<(), Fault> {
-        loop {
-            self.parser.unescaped.push_str(&self.line[start..self.at]);
-            match self.peek() {
-                Some(b'"') => break,
-                Some(b'\\') => self.escape()?,
-                Some(_) => return Err(self.expected("control characters escaped (\\n, \\u0000)")),
-                None => return Err(self.expected("the closing quote of a string")),
-            }
-            start = self.at;
-            self.at += plain_length(&self.line.as_bytes()[start..]);
-        }
-        self.at += 1;
-        Ok(())
-    }
-
-    fn escape(&mut self) -> Result<(), Fault> {
-        let backslash = self.at;
-        self.at += 1;
-        let letter = match self.peek() {
-            Some(letter @ (b'"' | b'\\' | b'/')) => char::from(letter),
-            Some(b'b') => '\u{8}',
-            Some(b'f') => '\u{c}',
-            Some(b'n') => '\n',
-            Some(b'r') => '\r',
-            Some(b't') => '\t',
-            Some(b'u') => {
-                let letter = self.code_point(backslash)?;
-                self.parser.unescaped.push(letter);
-                return Ok(());
-            }
-            _ => return Err(self.expected("one of \" \\ / b f n r t u after a backslash")),
-        };
-        self.at += 1;
-        self.parser.unescaped.push(letter);
-        Ok(())
-    }
-
-    /// Reads `\uXXXX`, or two of them for a pair of surrogates.
-    fn code_point(&mut self, backslash: usize) -> Result<char, Fault> {
-        let first = self.code_unit()?;
-        if let Some(letter) = char::from_u32(first) {
-            return Ok(letter);
-        }
-        let is_high = first < 0xdc00;
-        if is_high && self.line.as_bytes()[self.at..].starts_with(b"\\u") {
-            self.at += 1;
-            let second = self.code_unit()?;
-            if (0xdc00..0xe000).contains(&second) {
-                let code = 0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00);
-                return Ok(char::from_u32(code).expect("a pair of surrogates is a character"));
-            }
-        }
-        Err(Fault::syntax(backslash, "a pair of surrogates", format!("a lone \\u{first:04x}")))
-    }
-
-    /// Reads `uXXXX`.
-    fn code_unit(&mut self) -> Result<u32, Fault> {
-        let digits = self.line.as_bytes().get(self.at + 1..self.at + 5).unwrap_or_default();
-        let is_hexadecimal = digits.len() == 4 && digits.iter().all(u8::is_ascii_hexdigit);
-        if !is_hexadecimal {
-            return Err(self.expected("four hexadecimal digits after \\u"));
-        }
-        let unit =
-            digits.iter().fold(0, |unit, digit| unit * 16 + char::from(*digit).to_digit(16).unwrap_or(0));
-        self.at += 5;
-        Ok(unit)
+        let is_integer = !text.iter().any(|byte| matches!(byte, b'.' | b'e' | b'E'));
+        Ok(Token::Number { piece: Piece::in_line(start, self.at()), is_integer })
     }
 
     fn refuse_duplicates(&mut self, outer_names: usize) -> Result<(), Fault> {
@@ -340,7 +231,7 @@ impl Cursor<'_, '_> {
         match names.windows(2).find(|pair| self.same(pair[0], pair[1])) {
             Some(pair) => {
                 let later = if pair[0].start() > pair[1].start() { pair[0] } else { pair[1] };
-                let at = if later.is_unescaped() { self.at } else { later.start() - 1 };
+                let at = if later.is_unescaped() { self.at() } else { later.start() - 1 };
                 Err(self.duplicate(at, later))
             }
             None => Ok(()),
@@ -362,44 +253,13 @@ impl Cursor<'_, '_> {
     }
 
     #[inline]
-    fn skip_space(&mut self) {
-        while matches!(self.peek(), Some(b' ' | b'\t' | b'\r' | b'\n')) {
-            self.at += 1;
-        }
-    }
-
-    #[inline]
-    fn take(&mut self, byte: u8) -> bool {
-        let is_next = self.peek() == Some(byte);
-        // With a branch, the next read need not wait for this one.
-        if is_next {
-            self.at += 1;
-        }
-        is_next
-    }
-
-    #[inline]
-    fn peek(&self) -> Option<u8> {
-        self.line.as_bytes().get(self.at).copied()
+    fn at(&self) -> usize {
+        self.base + self.jiter.current_index()
     }
 
     #[cold]
     fn expected(&self, expected: &'static str) -> Fault {
-        let rest = &self.line[self.at..];
-        if let Some(word) = PYTHON_WORDS.into_iter().find(|word| rest.starts_with(word)) {
-            return Fault::syntax(
-                self.at,
-                expected,
-                format!("{word}, which JSON does not have: write null instead"),
-            );
-        }
-        let found = match rest.chars().next() {
-            None => "the end of the line".to_owned(),
-            Some('/') => COMMENT.to_owned(),
-            Some(letter) if letter.is_control() => format!("the control character {letter:?}"),
-            Some(letter) => format!("`{letter}`"),
-        };
-        Fault::syntax(self.at, expected, found)
+        syntax::expected(self.line, self.at(), expected)
     }
 }
 

@@ -161,6 +161,18 @@ fn numbers_keep_all_digits() {
 }
 
 #[test]
+fn a_number_may_have_any_length() {
+    let long = "9".repeat(5000);
+    let line = format!(r#"{{"a":[{long},-{long}.5],"b":"\n","c":{long}}}"#);
+    let mut parser = JsonParser::default();
+    let document = parser.parse(line.as_bytes()).unwrap().unwrap();
+    assert_eq!(Value::Object(document.members()).json(), line);
+    assert_eq!(refused(format!(r#"{{"a":{long},"b" 1}}"#)), (5010, "`:`".to_owned(), "`1`".to_owned()));
+    assert_eq!(refused(format!(r#"{{"a":{long},"b":"\x"}}"#)).0, 5012);
+    assert_eq!(refused(format!(r#"{{"a":{long}x}}"#)).0, 5);
+}
+
+#[test]
 fn values_without_data_are_void() {
     let is_void = |line: &str| {
         let mut parser = JsonParser::default();
