@@ -5,10 +5,13 @@ import "encoding/binary"
 // cellsFeature is needed by a view with runs that have no keys.
 const cellsFeature = "index-cells"
 
-// visitCells passes the records with a key to yield, and returns false if that does. A cell only suggests a row, so a
-// damaged one yields no wrong record. The caller keeps the table alive.
-func (r *run) visitCells(bucket int, hash uint64, key []byte, yield func(Record) bool) bool {
-	bounds := binary.LittleEndian.Uint64(r.starts[4*bucket:])
+// visitCells is like visit, for the records with a key. A cell only suggests a row, so a damaged one yields no
+// wrong record. The caller keeps the table alive.
+func (r *run) visitCells(hash uint64, key []byte, to receiver) bool {
+	if r.buckets == 0 {
+		return true
+	}
+	bounds := binary.LittleEndian.Uint64(r.starts[4*rangeOf(hash, r.buckets):])
 	end, tag := min(int(bounds>>32), len(r.groups)), uint32(hash)<<r.rowBits
 	for at := int(uint32(bounds)); at+4 <= end; at += 4 {
 		number := int(binary.LittleEndian.Uint32(r.groups[at:]) ^ tag)
@@ -16,7 +19,11 @@ func (r *run) visitCells(bucket int, hash uint64, key []byte, yield func(Record)
 			continue
 		}
 		part, row := r.locate(number)
-		if record := part.first.next(row); part.isAlive(row) && hasIndexKey(record.read(r.field), key) && !yield(record) {
+		record := part.first.next(row)
+		if !part.isAlive(row) || !hasIndexKey(record.read(r.field), key) {
+			continue
+		}
+		if to.rows == nil && !to.records(record) || to.rows != nil && !to.rows(record, r.offset+number) {
 			return false
 		}
 	}

@@ -2,7 +2,6 @@ package hollowcast
 
 import (
 	"bytes"
-	"encoding/binary"
 	"iter"
 	"runtime"
 	"slices"
@@ -33,7 +32,8 @@ type Change[R AnyRecord] struct {
 // in no particular order. That version may be older or newer, and either table may be nil.
 //
 // After deltas, that takes time in proportion to the change. After a snapshot, the records of all files that the
-// versions do not share are compared. Records of a type without a key are only added and removed.
+// versions do not share are compared, unless none has changed. Records of a type without a key are only added and
+// removed. To see the changes of referenced records too, use [State.DeepChangesSince].
 func (t *Table) ChangesSince(old *Table) iter.Seq[Change[Record]] { return ChangesOf[Record](old, t) }
 
 // ChangesOf is [Table.ChangesSince] for generated code.
@@ -74,14 +74,7 @@ func (t *Table) finder(from *Table) func(Record) (Record, bool) {
 	}
 	var key []byte
 	return func(record Record) (Record, bool) {
-		key = key[:0]
-		for _, path := range from.key {
-			if value, typ := record.follow(path), path[len(path)-1].typ; typ.isPointer() {
-				key, _ = appendKeyField(key, value, typ)
-			} else {
-				key = binary.LittleEndian.AppendUint64(key, value.bits)[:len(key)+(typ.width+7)/8]
-			}
-		}
+		key = from.appendKeyOf(key[:0], record)
 		return t.find(xxh3.Hash(key, t.seed), key)
 	}
 }
@@ -112,12 +105,16 @@ func (p *part) place() place {
 // rowsAtOnce is the number of rows whose marks are compared in one step. It is a multiple of 8.
 const rowsAtOnce = 256
 
-// unshared iterates over the records whose rows are not also alive in another table.
+// unshared iterates over the records whose rows are not also alive in another table, unless both have the same
+// records.
 func (t *Table) unshared(other *Table) iter.Seq[Record] {
 	if t == nil || other == nil || !t.layout.readsAlike(other.layout, map[[2]*layout]bool{}) {
 		return t.All()
 	}
 	return func(yield func(Record) bool) {
+		if t.fingerprint != "" && t.fingerprint == other.fingerprint {
+			return
+		}
 		defer runtime.KeepAlive(t)
 		defer runtime.KeepAlive(other)
 		// Two deltas with the same records have the same file.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -16,6 +17,11 @@ const (
 	firstRetry   = 50 * time.Millisecond
 	longestRetry = 10 * time.Second
 )
+
+// features are those that any view may need.
+var features = []string{
+	indexOnLongDecimal, packedRowsFeature, periodsFeature, exclusiveStart, cellsFeature, referencesFeature,
+}
 
 // follower is the goroutine of a consumer that talks to one agent after the other.
 type follower struct {
@@ -164,8 +170,7 @@ func (f *follower) handle(connection *connection, message []lines.Line) {
 // answer shows a view, or tells the agent why not.
 func (f *follower) answer(connection *connection, view []lines.Line) {
 	for _, line := range view {
-		if line[0] == "needs" && line.Word(1) != indexOnLongDecimal && line.Word(1) != packedRowsFeature &&
-			line.Word(1) != periodsFeature && line.Word(1) != exclusiveStart && line.Word(1) != cellsFeature &&
+		if line[0] == "needs" && !slices.Contains(features, line.Word(1)) &&
 			(line.Word(1) != partialTypes || !f.options.hasPart) {
 			reason := "it needs the feature " + strings.Join(line.From(1), " ") + ", which this release of the Go reader lacks"
 			if line.Word(1) == partialTypes {
@@ -183,17 +188,12 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 	}
 	f.fields.connect(connection)
 	isSame := old != nil && old.content == next.content
-	if !isSame && view[0].Word(4) != "known" {
-		if err := f.test(old, next); err != nil {
-			connection.send(lines.Format("refuse", shortened(err.Error())))
-			process.show(nil, nil)
-			return
-		}
-	} else if old == nil {
-		// An earlier run has accepted this version, but the agent has yet to learn what the program needs.
-		for _, test := range f.options.requirements {
-			_ = test(next)
-		}
+	if isSame {
+		next.derived = old.derived
+	} else if err := f.admit(old, next, view[0].Word(4) == "known"); err != nil {
+		connection.send(lines.Format("refuse", shortened(err.Error())))
+		process.show(nil, nil)
+		return
 	}
 	f.fields.show(next, isSame)
 	f.state.Store(next)
@@ -205,6 +205,26 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 		}
 	}
 	process.show(old, next)
+}
+
+// admit prepares the switch to another version, or tells why the program refuses it.
+func (f *follower) admit(old, next *State, isKnown bool) error {
+	if !isKnown {
+		if err := f.test(old, next); err != nil {
+			return err
+		}
+	} else if old == nil {
+		// An earlier run has accepted this version, but the agent has yet to learn what the program needs.
+		for _, test := range f.options.requirements {
+			_ = test(next)
+		}
+	}
+	for _, derivation := range f.options.derivations {
+		if err := derivation.run(old, next); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (f *follower) test(old, next *State) (err error) {

@@ -2,7 +2,6 @@ package hollowcast
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"iter"
 	"math"
@@ -18,6 +17,7 @@ import (
 //
 // The values of a search have the forms of [Table.Get], or are floats, or nil for null. A malformed value finds
 // nothing. A record has a key for each element of an indexed list, and is found once for each that matches.
+// An index that follows references finds a record only once, and never if they are null or dangle.
 //
 // A search panics with [ErrInvalid] if the program asks an index that is not sorted for an order, or passes too many
 // values, too few for an index that is not sorted, or a value of a Go type that its field cannot have.
@@ -28,27 +28,13 @@ type Index struct {
 	isSorted   bool
 	fields     []*valueType
 	runs       []run
-}
-
-// run has the keys of some parts of the table, each with the numbers of its rows.
-type run struct {
-	groups, starts []byte
-	buckets        int
-	parts          []*part
-	// firstRows has the number of the first row of each part.
-	firstRows []int
-	// A sorted run may have a guide, whose samples all begin with the shared bytes. Intervals have links.
-	guide, shared, links []byte
-	// If a field is set, groups holds cells instead: rowBits bits with a number below rows, and some of a hash.
-	field   *slot
-	rowBits uint8
-	rows    int
-}
-
-// pattern matches one key, or all keys that begin with its bytes.
-type pattern struct {
-	bytes    []byte
-	isPrefix bool
+	// names has the dotted name of each field.
+	names    []string
+	hasWords bool
+	// via has the reference indexes that lead back from the records in the runs to those that the index finds.
+	via []*Index
+	// target is only set for a reference index. Its keys are primary keys of that type.
+	target string
 }
 
 // Get returns the first record that [Index.Find] would return.
@@ -69,9 +55,9 @@ func (x *Index) Find(values ...any) iter.Seq[Record] {
 func (x *Index) All() iter.Seq[Record] { return x.StartingWith() }
 
 // Backward returns a sorted index whose searches find the same records in exactly the reverse order.
-// The bounds of [Index.Range] keep their meaning.
+// The bounds of [Index.Range] keep their meaning. Behind references, only the order of the keys is reversed.
 func (x *Index) Backward() *Index {
-	if !x.hasOrder() {
+	if !x.hasOrder(nil) {
 		return nil
 	}
 	reversed := *x
@@ -83,9 +69,8 @@ func (x *Index) Backward() *Index {
 // A text in the last value is a prefix. Without values, it iterates over all records, nulls first.
 func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		if from, ok := x.pattern(nil, values, false, nil); x.hasOrder() && ok {
-			to, _ := x.pattern(nil, values, true, nil)
-			x.scan(from, to, true, yield)
+		if keys, ok := x.startingWith(values, nil); ok {
+			x.findBetween(keys, yield)
 		}
 	}
 }
@@ -97,13 +82,8 @@ func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 // [TypedTable.Range] returns an error for both, so use that for bounds from a request.
 func (x *Index) Range(from, to []any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		lower, isLowerValid := x.bound(from, nil)
-		upper, isUpperValid := x.bound(to, nil)
-		if len(from) == 0 {
-			lower.bytes = []byte{1}
-		}
-		if x.hasOrder() && isLowerValid && isUpperValid {
-			x.scan(lower, upper, len(to) == 0, yield)
+		if keys, ok := x.between(from, to, nil); ok {
+			x.findBetween(keys, yield)
 		}
 	}
 }
@@ -167,12 +147,12 @@ func (x *Index) hasNaN(values []any) bool {
 	return false
 }
 
-// hasOrder is false for a nil index, and panics for one that is not sorted.
-func (x *Index) hasOrder() bool {
+// hasOrder is false for a nil index, and raises an error for one that is not sorted.
+func (x *Index) hasOrder(problem *error) bool {
 	if x != nil && !x.isSorted {
-		panic(x.lacksOrder())
+		raise(x.lacksOrder(), problem)
 	}
-	return x != nil
+	return x != nil && x.isSorted
 }
 
 func (x *Index) lacksOrder() error {
@@ -209,76 +189,89 @@ func (x *Index) pattern(key []byte, values []any, isOpen bool, problem *error) (
 	return pattern{key, len(values) < len(x.fields) || isOpen && !x.fields[len(values)-1].isLongDecimal()}, true
 }
 
-// compare tells whether a key lies before, among or after those that match.
-func (p pattern) compare(key []byte) int {
-	if p.isPrefix {
-		key = key[:min(len(key), len(p.bytes))]
+// equal returns the pattern of the keys with these values. The result is false if no record can have them.
+func (x *Index) equal(buffer []byte, values []any, problem *error) (pattern, bool) {
+	wanted, ok := x.pattern(buffer, values, false, problem)
+	if ok && wanted.isPrefix && !x.isSorted {
+		raise(x.wrongCount(len(values)), problem)
+		return pattern{}, false
 	}
-	return bytes.Compare(key, p.bytes)
+	return wanted, ok
+}
+
+// startingWith returns the keys of [Index.StartingWith], and false if there are none.
+func (x *Index) startingWith(values []any, problem *error) (span, bool) {
+	from, ok := x.pattern(nil, values, false, problem)
+	if !x.hasOrder(problem) || !ok {
+		return span{}, false
+	}
+	to, _ := x.pattern(nil, values, true, problem)
+	return span{from.bytes, to, true}, true
+}
+
+// between returns the keys of [Index.Range], and false if there are none.
+func (x *Index) between(from, to []any, problem *error) (span, bool) {
+	lower, isLowerValid := x.bound(from, problem)
+	upper, isUpperValid := x.bound(to, problem)
+	if len(from) == 0 {
+		lower.bytes = []byte{1}
+	}
+	return span{lower.bytes, upper, len(to) == 0}, x.hasOrder(problem) && isLowerValid && isUpperValid
 }
 
 func (x *Index) find(values []any, problem *error, yield func(Record) bool) {
 	var buffer [keyOnStack]byte
-	wanted, ok := x.pattern(buffer[:0], values, false, problem)
-	switch {
-	case ok && x.isSorted && !wanted.isPrefix && !x.isBackward:
-		x.findSorted(wanted.bytes, yield)
-	case ok && x.isSorted:
-		x.scan(wanted, wanted, true, yield)
-	case ok && !wanted.isPrefix:
-		x.findHashed(wanted.bytes, yield)
-	case ok:
-		raise(x.wrongCount(len(values)), problem)
+	switch wanted, ok := x.equal(buffer[:0], values, problem); {
+	case !ok:
+	case x.via != nil || wanted.isPrefix || x.isBackward:
+		x.findBetween(wanted.span(), yield)
+	case x.isSorted:
+		x.findSorted(wanted.bytes, receiver{records: yield})
+	default:
+		x.findHashed(wanted.bytes, receiver{records: yield})
+	}
+}
+
+func (x *Index) findBetween(keys span, yield func(Record) bool) {
+	if x.via != nil {
+		x.walk([]span{keys}, func(record Record, _ int) bool { return yield(record) })
+	} else {
+		x.scan(&keys, receiver{records: yield})
 	}
 }
 
 // findSorted finds a whole key. It searches a run only if the earlier ones have not ended the search.
-func (x *Index) findSorted(wanted []byte, yield func(Record) bool) {
-	defer runtime.KeepAlive(x)
-	for at := range x.runs {
-		run := &x.runs[at]
-		if bucket := run.below(wanted); bucket < run.buckets {
-			if key, rows, _ := cutGroup(run.bucket(bucket)); bytes.Equal(key, wanted) && !run.visit(rows, yield) {
-				return
-			}
-		}
+func (x *Index) findSorted(wanted []byte, to receiver) {
+	for at := 0; at < len(x.runs) && x.runs[at].visit(x.runs[at].sortedRows(wanted), to); {
+		at++
 	}
+	runtime.KeepAlive(x)
 }
 
-func (x *Index) findHashed(wanted []byte, yield func(Record) bool) {
-	defer runtime.KeepAlive(x)
-	hash := xxh3.Hash(wanted, x.table.seed)
-	for at := range x.runs {
-		run := &x.runs[at]
-		if run.buckets == 0 {
-			continue
-		}
-		bucket := int(hash >> 32 * uint64(run.buckets) >> 32)
-		if run.field != nil {
-			if !run.visitCells(bucket, hash, wanted, yield) {
-				return
-			}
-			continue
-		}
-		for rest := run.bucket(bucket); len(rest) > 0; {
-			var key, rows []byte
-			if key, rows, rest = cutGroup(rest); bytes.Equal(key, wanted) && !run.visit(rows, yield) {
-				return
-			}
+// findHashed returns false if the receiver does.
+func (x *Index) findHashed(wanted []byte, to receiver) bool {
+	hash, goesOn := xxh3.Hash(wanted, x.table.seed), true
+	for at := 0; goesOn && at < len(x.runs); at++ {
+		if run := &x.runs[at]; run.field != nil {
+			goesOn = run.visitCells(hash, wanted, to)
+		} else if rows := run.hashedRows(hash, wanted); rows != nil {
+			goesOn = run.visit(rows, to)
 		}
 	}
+	runtime.KeepAlive(x)
+	return goesOn
 }
 
 // scan merges the groups between two bounds from all runs, of which there are few.
-func (x *Index) scan(from, to pattern, includesTo bool, yield func(Record) bool) {
+func (x *Index) scan(keys *span, to receiver) {
 	defer runtime.KeepAlive(x)
 	if x.isBackward {
-		x.scanBackward(from, to, includesTo, yield)
+		x.scanBackward(keys, to)
 		return
 	}
 	next := make([]int, 0, 16)
 	for at := range x.runs {
-		next = append(next, x.runs[at].below(from.bytes))
+		next = append(next, x.runs[at].below(keys.from))
 	}
 	for {
 		lowest, lowestKey, lowestRows := -1, []byte(nil), []byte(nil)
@@ -290,24 +283,20 @@ func (x *Index) scan(from, to pattern, includesTo bool, yield func(Record) bool)
 				lowest, lowestKey, lowestRows = at, key, rows
 			}
 		}
-		if order := to.compare(lowestKey); lowest < 0 || order > 0 || order == 0 && !includesTo {
+		if lowest < 0 || keys.endsBefore(lowestKey) {
 			return
 		}
-		if next[lowest]++; !x.runs[lowest].visit(lowestRows, yield) {
+		if next[lowest]++; !x.runs[lowest].visit(lowestRows, to) {
 			return
 		}
 	}
 }
 
 // scanBackward mirrors scan: of equal keys, the last row of the last run comes first.
-func (x *Index) scanBackward(from, to pattern, includesTo bool, yield func(Record) bool) {
+func (x *Index) scanBackward(keys *span, to receiver) {
 	ends := make([]int, 0, 16)
 	for _, run := range x.runs {
-		ends = append(ends, sort.Search(run.buckets, func(bucket int) bool {
-			key, _, _ := cutGroup(run.bucket(bucket))
-			order := to.compare(key)
-			return order > 0 || order == 0 && !includesTo
-		}))
+		ends = append(ends, sort.Search(run.buckets, func(bucket int) bool { return keys.endsBefore(run.key(bucket)) }))
 	}
 	for {
 		highest, highestKey, rows := -1, []byte(nil), []byte(nil)
@@ -319,58 +308,13 @@ func (x *Index) scanBackward(from, to pattern, includesTo bool, yield func(Recor
 				highest, highestKey, rows = at, key, own
 			}
 		}
-		if highest < 0 || from.compare(highestKey) < 0 {
+		if highest < 0 || bytes.Compare(highestKey, keys.from) < 0 {
 			return
 		}
 		for ends[highest]--; len(rows) > 0; rows = rows[:len(rows)-4] {
-			if !x.runs[highest].visit(rows[len(rows)-4:], yield) {
+			if !x.runs[highest].visit(rows[len(rows)-4:], to) {
 				return
 			}
 		}
 	}
-}
-
-func (r *run) bucket(number int) []byte {
-	return r.groups[binary.LittleEndian.Uint32(r.starts[4*number:]):binary.LittleEndian.Uint32(r.starts[4*number+4:])]
-}
-
-// key returns the key in a bucket of a sorted run.
-func (r *run) key(bucket int) []byte {
-	key, _, _ := cutGroup(r.groups[binary.LittleEndian.Uint32(r.starts[4*bucket:]):])
-	return key
-}
-
-// visit passes the rows that are not dead to yield, and returns false if that does.
-func (r *run) visit(rows []byte, yield func(Record) bool) bool {
-	for ; len(rows) > 0; rows = rows[4:] {
-		part, row := r.locate(int(binary.LittleEndian.Uint32(rows)))
-		if part.marksOf(row)&dead == 0 && !yield(part.first.next(row)) {
-			return false
-		}
-	}
-	return true
-}
-
-// locate returns the part of a row, and its number there.
-func (r *run) locate(number int) (*part, int) {
-	// A branch would be guessed wrong in half of the steps.
-	at := 0
-	for count := len(r.firstRows); count > 1; count -= count >> 1 {
-		at += count >> 1 & ((r.firstRows[at+count>>1] - number - 1) >> 63)
-	}
-	return r.parts[at], number - r.firstRows[at]
-}
-
-func cutGroup(groups []byte) (key, rows, rest []byte) {
-	keyLength, groups := cutLength(groups)
-	count, groups := cutLength(groups)
-	end := keyLength + 4*count
-	return groups[:keyLength], groups[keyLength:end], groups[end:]
-}
-
-func cutLength(groups []byte) (int, []byte) {
-	if groups[0] < 255 {
-		return int(groups[0]), groups[1:]
-	}
-	return int(binary.LittleEndian.Uint32(groups[1:])), groups[5:]
 }

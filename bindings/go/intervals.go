@@ -49,7 +49,7 @@ func (x *Intervals) GetFor(values ...any) (found Record, ok bool) {
 		run := &x.index.runs[at]
 		position := run.below(startBound)
 		for next := run.reaching(position, probe, excludesEnd); bytes.Compare(next.key, highest) > 0; {
-			if !run.visit(next.rows, func(record Record) bool { found = record; return false }) {
+			if !run.visit(next.rows, receiver{records: func(record Record) bool { found = record; return false }}) {
 				highest = next.key
 				break
 			}
@@ -86,7 +86,7 @@ func (x *Intervals) FindFor(values ...any) iter.Seq[Record] {
 					highest, of = candidate, at
 				}
 			}
-			if highest.number == 0 || !runs[of].visit(highest.rows, yield) {
+			if highest.number == 0 || !runs[of].visit(highest.rows, receiver{records: yield}) {
 				return
 			}
 			next[of] = runs[of].reaching(highest.number-1, probe, excludesEnd)

@@ -34,6 +34,7 @@ type options struct {
 	leavesOnSignal              bool
 	// requirements are also among the tests.
 	requirements []func(next *State) error
+	derivations  []derivation
 	// tick is a second, except in tests.
 	tick time.Duration
 }
@@ -111,6 +112,9 @@ func Pace(shortest time.Duration) Option {
 func Pinned(version uint64) Option { return func(all *options) { all.pinned = version } }
 
 // HashIndex declares an [Index] that finds all records with equal values. Fields are dotted names, also through lists.
+//
+// They may follow up to eight references, as "source.maintainer.name" does, but all fields must lie behind the same
+// ones. The field "summary:words" declares an index for [Search.Words].
 func HashIndex(name, typeName string, fields ...string) Option {
 	return say("index", append([]string{name, "hash", typeName}, fields...)...)
 }
@@ -147,8 +151,13 @@ func IgnoreCase(names ...string) Option {
 	}
 }
 
-// check finds a name in [IgnoreCase] that no index has, which the agent would skip.
+// check finds a name in [IgnoreCase] that no index has, which the agent would skip, and a type that is derived twice.
 func (o *options) check() error {
+	for at, later := range o.derivations {
+		if slices.ContainsFunc(o.derivations[:at], func(earlier derivation) bool { return earlier.typ == later.typ }) {
+			return mistake("two options Derive compute a %v; give each result a type of its own", later.typ)
+		}
+	}
 	for _, name := range o.caseless {
 		if !strings.Contains(o.hello, "\n"+strings.Replace(lines.Format("index", name), "\n", " ", 1)) {
 			return &failure{ErrInvalid, fmt.Sprintf("IgnoreCase names the index %q, but no option declares it", name)}

@@ -209,20 +209,30 @@ func (l *layout) path(word string) []*slot {
 	return found
 }
 
-// labelOf returns the label of the field at a dotted name, which may lead through lists.
-func (l *layout) labelOf(name string) string {
+// typeOf returns the type of the values at a dotted name, or nil. The name may lead through lists, and through
+// references to these tables.
+func (l *layout) typeOf(name string, tables map[string]*Table) *valueType {
 	for _, field := range l.slots {
 		inner := field.typ
 		for inner.element != nil {
 			inner = inner.element
 		}
-		if rest, ok := strings.CutPrefix(name, field.name+"."); ok && inner.layout != nil {
-			return inner.layout.labelOf(rest)
-		} else if name == field.name {
-			return inner.label
+		if name == field.name {
+			return inner
+		} else if rest, ok := strings.CutPrefix(name, field.name+"."); ok {
+			var found *valueType
+			if inner.layout != nil {
+				found = inner.layout.typeOf(rest, tables)
+			}
+			if target := tables[inner.references]; found == nil && target != nil {
+				found = target.layout.typeOf(rest, tables)
+			}
+			if found != nil {
+				return found
+			}
 		}
 	}
-	return ""
+	return nil
 }
 
 // named returns the fields along a dotted name, or nil.

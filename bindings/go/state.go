@@ -3,6 +3,7 @@ package hollowcast
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -23,6 +24,9 @@ type State struct {
 	hasPackedRows bool
 	// unfilled has all fields that the version does not fill, and readsUnfilled those that the program had named.
 	unfilled, readsUnfilled []string
+	tracked                 []tracking
+	// derived has the results of [Derive] by their types.
+	derived map[reflect.Type]any
 }
 
 // lacksType returns the error for a type that the state does not have.

@@ -37,6 +37,11 @@ type Table struct {
 	files     map[string]*mapping
 	indexes   map[string]*Index
 	intervals map[string]*Intervals
+	// The rows are numbered through all parts. firstRows has the first number of each part, and rows the next one.
+	firstRows []int
+	rows      int
+	// fingerprint stands for the stored records. An agent of release 0.2.4 sends none.
+	fingerprint string
 }
 
 // part is a shard, or a section with changes.
@@ -254,6 +259,20 @@ func (t *Table) appendKey(bytes []byte, key []any) ([]byte, bool) {
 		}
 	}
 	return bytes, true
+}
+
+// appendKeyOf appends the bytes of the primary key of one of the table's records.
+func (t *Table) appendKeyOf(key []byte, record Record) []byte {
+	for _, path := range t.key {
+		start := len(key)
+		if value, typ := record.follow(path), path[len(path)-1].typ; typ.isPointer() {
+			key = value.AppendTo(append(key, 0, 0, 0, 0))
+			binary.LittleEndian.PutUint32(key[start:], uint32(len(key)-start-4))
+		} else {
+			key = binary.LittleEndian.AppendUint64(key, value.bits)[:start+(typ.width+7)/8]
+		}
+	}
+	return key
 }
 
 // getInteger is the short way to a record that has not changed since the shards were written.

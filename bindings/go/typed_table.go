@@ -77,6 +77,11 @@ func (t TypedTable[T]) All() iter.Seq2[T, error] {
 	}
 }
 
+// Search begins a [Search] among all records. It yields each one with the error of [Record.Decode].
+func (t TypedTable[T]) Search() Search[T] {
+	return Search[T]{query{table: t.table, err: t.missing()}, decoded[T]}
+}
+
 func decoded[T any](record Record) (T, error) {
 	var value T
 	err := record.Decode(&value)

@@ -1,6 +1,7 @@
 package hollowcast
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -24,6 +25,15 @@ type viewReader struct {
 	index   *Index
 	run     *run
 	folding []byte
+	// indexes has those that the program has declared, and references the others by their numbers.
+	indexes    []declaredIndex
+	references map[string]*Index
+}
+
+// declaredIndex is an index with the numbers in its line `via`.
+type declaredIndex struct {
+	*Index
+	numbers []string
 }
 
 // read reads a view without its last line.
@@ -35,6 +45,7 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 		}
 	}()
 	first := view[0]
+	v.references = map[string]*Index{}
 	v.state = &State{
 		version: first.Number(1), dataset: first.Word(2), content: first.Word(3),
 		tags: map[string]string{}, tables: map[string]*Table{}, indexes: map[string]*Index{}, files: map[string]*mapping{},
@@ -70,7 +81,43 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 			return nil, err
 		}
 	}
+	for _, index := range v.indexes {
+		v.finishIndex(index)
+	}
+	for _, line := range view {
+		if line[0] == "tracks" {
+			v.state.tracked = append(v.state.tracked, tracking{line.Text(1), line.Word(2), v.referencesOf(line.From(3))})
+		}
+	}
 	return v.state, nil
+}
+
+// finishIndex gives an index to the table whose records it finds. That may come later in the view than its runs.
+func (v *viewReader) finishIndex(index declaredIndex) {
+	index.via = v.referencesOf(index.numbers)
+	owner := index.table
+	for _, reference := range index.via {
+		owner = reference.table
+	}
+	if v.state.indexes[index.name] != nil {
+		owner.indexes[index.name] = index.Index
+	}
+	// The line `on` has no unit, since that does not change the order. A search by a time.Duration needs it.
+	for at, name := range index.names {
+		if stored := owner.layout.typeOf(name, v.state.tables); stored != nil && durationUnits[stored.label] != 0 {
+			index.fields[at].label = cmp.Or(index.fields[at].label, stored.label)
+		}
+	}
+}
+
+func (v *viewReader) referencesOf(numbers []string) (found []*Index) {
+	for _, number := range numbers {
+		if v.references[number] == nil {
+			panic("it lacks the reference index " + number)
+		}
+		found = append(found, v.references[number])
+	}
+	return found
 }
 
 func (v *viewReader) file(name string, length int) (err error) {
@@ -89,6 +136,8 @@ func (v *viewReader) tableLine(line lines.Line) {
 	switch line[0] {
 	case "table":
 		v.beginTable(line)
+	case "fingerprint":
+		v.table.fingerprint = line.Text(1)
 	case "range":
 		v.table.rangeIndex, v.table.rangeCount = int(line.Number(1)), int(line.Number(2))
 	case "shard", "packed":
@@ -99,20 +148,16 @@ func (v *viewReader) tableLine(line lines.Line) {
 		}
 		shard.populated, shard.constant = v.bytes(line.Word(6)), line.Number(8)
 		shard.pilots = v.bytes(line.Word(7))[:(shard.count+2)/3]
-		v.table.parts = append(v.table.parts, shard)
+		v.addPart(shard)
 		v.table.shards++
 	case "changes":
-		v.table.parts = append(v.table.parts, v.part(line, 1))
+		v.addPart(v.part(line, 1))
 	case "level":
 		v.table.levels = append(v.table.levels, level{v.bytes(line.Word(1))[:8*line.Number(2)], v.parts(line.From(3))})
 	case "index":
-		v.index = &Index{name: line.Text(1), table: v.table, isSorted: line.Word(2) == "sorted"}
-		if line.Word(2) == "interval" {
-			added := &Intervals{index: *v.index, excludesEnd: line.Word(3) == "exclusive", filter: new(intervalFilter)}
-			v.index, v.state.intervals[line.Text(1)], v.table.intervals[line.Text(1)] = &added.index, added, added
-		} else {
-			v.state.indexes[v.index.name], v.table.indexes[v.index.name] = v.index, v.index
-		}
+		v.beginIndex(line)
+	case "via":
+		v.indexes[len(v.indexes)-1].numbers = line.From(1)
 	case exclusiveStart:
 		v.state.intervals[v.index.name].excludesStart = true
 	case "on":
@@ -120,11 +165,8 @@ func (v *viewReader) tableLine(line lines.Line) {
 		if line.Word(4) == "folded" {
 			field.folding = v.folding
 		}
-		// The line has no unit, since that does not change the order. A search by a time.Duration needs it.
-		if label := v.table.layout.labelOf(line.Text(1)); field.label == "" && durationUnits[label] != 0 {
-			field.label = label
-		}
-		v.index.fields = append(v.index.fields, field)
+		v.index.fields, v.index.names = append(v.index.fields, field), append(v.index.names, line.Text(1))
+		v.index.hasWords = line.Word(5) == "words"
 	case "run":
 		v.beginRun(line, line.From(4))
 	case "cells":
@@ -137,11 +179,36 @@ func (v *viewReader) tableLine(line lines.Line) {
 	}
 }
 
+func (v *viewReader) addPart(added part) {
+	v.table.parts, v.table.firstRows = append(v.table.parts, added), append(v.table.firstRows, v.table.rows)
+	v.table.rows += added.count
+}
+
+func (v *viewReader) beginIndex(line lines.Line) {
+	name := line.Text(1)
+	v.index = &Index{name: name, table: v.table, isSorted: line.Word(2) == "sorted"}
+	switch line.Word(2) {
+	case "reference":
+		v.index.target, v.references[name] = line.Text(3), v.index
+		return
+	case "interval":
+		added := &Intervals{index: *v.index, excludesEnd: line.Word(3) == "exclusive", filter: new(intervalFilter)}
+		v.index, v.state.intervals[name], v.table.intervals[name] = &added.index, added, added
+	default:
+		v.state.indexes[name] = v.index
+	}
+	v.indexes = append(v.indexes, declaredIndex{Index: v.index})
+}
+
 func (v *viewReader) beginRun(line lines.Line, parts []string) {
 	added := run{groups: v.bytes(line.Word(1)), starts: v.bytes(line.Word(2)), buckets: int(line.Number(3)), parts: v.parts(parts)}
 	for _, part := range added.parts {
 		added.firstRows = append(added.firstRows, added.rows)
 		added.rows += part.count
+		added.hasMarks = added.hasMarks || part.marks != nil
+	}
+	if len(parts) > 0 {
+		added.offset = v.table.firstRows[lines.Line(parts).Number(0)]
 	}
 	v.index.runs = append(v.index.runs, added)
 	v.run = &v.index.runs[len(v.index.runs)-1]

@@ -110,6 +110,16 @@ func (d *Dataset) Produce(options ...producer.Option) *Dataset {
 	return d.refresh()
 }
 
+// Reference declares that a field holds keys of another type, as --reference of `hollowcast publish` does. Both types
+// must be published. It creates a version, and later ones keep the reference.
+func (d *Dataset) Reference(typeName, field, target string) *Dataset {
+	d.test.Helper()
+	if err := d.publish("", "--reference="+typeName+"."+field+"="+target); err != nil {
+		d.test.Fatal(err)
+	}
+	return d.refresh()
+}
+
 // isAsExpected tells whether [Dataset.Like] has given a schema that [Dataset.Columns] does not contradict.
 func (d *Dataset) isAsExpected() bool {
 	for typeName, stated := range d.stated {
@@ -133,10 +143,14 @@ func (d *Dataset) declarations() string {
 }
 
 func (d *Dataset) run(input *input, arguments []string) error {
+	own := []string{"-", "--format=jsonl", "--allow-shrink", "--allow-empty", "--allow-missing=*", "--new-type", "--widen"}
+	return d.publish(input.lines.String(), append(own, arguments...)...)
+}
+
+func (d *Dataset) publish(input string, arguments ...string) error {
 	program := cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast")
-	publish := exec.CommandContext(d.test.Context(), program, "publish", d.URL, "-", "--format", "jsonl",
-		"--state-dir", d.stateDirectory, "--allow-shrink", "--allow-empty", "--allow-missing=*", "--new-type", "--widen")
-	publish.Args, publish.Stdin = append(publish.Args, arguments...), strings.NewReader(input.lines.String())
+	publish := exec.CommandContext(d.test.Context(), program, "publish", d.URL, "--state-dir", d.stateDirectory)
+	publish.Args, publish.Stdin = append(publish.Args, arguments...), strings.NewReader(input)
 	if output, err := publish.CombinedOutput(); err != nil {
 		return fmt.Errorf("cannot publish: %w\n%s", err, output)
 	}

@@ -1,0 +1,141 @@
+package hollowcast
+
+import (
+	"iter"
+	"slices"
+
+	"hollowcast/internal/lines"
+)
+
+// referencesFeature is needed by a reader that tracks references, and by a view with reference indexes.
+const referencesFeature = "references"
+
+// TrackReferences enables [State.DeepChangesSince] for a type. It indexes all references that can be reached from the
+// type, except those that are excluded, such as "Package.depends", and those to types that [Types] leaves out.
+func TrackReferences(typeName string, excluded ...string) Option {
+	hello := lines.Format("needs", referencesFeature) + lines.Format("track", append([]string{typeName}, excluded...)...)
+	return func(all *options) { all.hello += hello }
+}
+
+// tracking has the reference indexes that lead back to a type. Its hash names the references.
+type tracking struct {
+	typeName, hash string
+	references     []*Index
+}
+
+// tracking returns nil if the type is not tracked.
+func (s *State) tracking(typeName string) *tracking {
+	for at := 0; s != nil && at < len(s.tracked); at++ {
+		if s.tracked[at].typeName == typeName {
+			return &s.tracked[at]
+		}
+	}
+	return nil
+}
+
+// DeepChangesSince is like [Table.ChangesSince], and also lists each record from which references lead to an added,
+// removed or changed record. Such a record counts as [Changed], even if its fields are equal. So do all records if the
+// schemas of the two states have different references.
+//
+// old may be any state, or nil. The error is [ErrInvalid] unless this state has [TrackReferences] for the type.
+func (s *State) DeepChangesSince(old *State, typeName string) (iter.Seq[Change[Record]], error) {
+	tracked := s.tracking(typeName)
+	if tracked == nil {
+		return nil, mistake("the references of %s are not tracked; pass TrackReferences(%[1]q) to Open", typeName)
+	}
+	before, next := old.Table(typeName), s.Table(typeName)
+	if before == nil || next == nil {
+		return next.ChangesSince(before), nil
+	}
+	return func(yield func(Change[Record]) bool) {
+		walk, own := referenceWalk{tracking: tracked}, map[Record]bool{}
+		for change := range next.ChangesSince(before) {
+			if !yield(change) {
+				return
+			}
+			own[change.New] = true
+			walk.addChange(before, next, change)
+		}
+		affected := next.All()
+		if earlier := old.tracking(typeName); earlier != nil && earlier.hash == tracked.hash ||
+			earlier == nil && old.schema.hash == s.schema.hash {
+			affected = walk.referrers(old, s)
+		}
+		inOld := before.finder(next)
+		for record := range affected {
+			if !own[record] {
+				if previous, _ := inOld(record); !yield(Change[Record]{Changed, next.keyOf(record), previous, record}) {
+					return
+				}
+			}
+		}
+	}, nil
+}
+
+// referenceWalk follows references backwards from changed records. The indexes of the newer state suffice, because all
+// records before the first differing one on a path are unchanged.
+type referenceWalk struct {
+	*tracking
+	// pending has the records whose referrers are yet to be found.
+	pending []tableRecord
+}
+
+type tableRecord struct {
+	table  *Table
+	record Record
+}
+
+func (w *referenceWalk) add(table *Table, record Record) {
+	if slices.ContainsFunc(w.references, func(reference *Index) bool { return reference.target == table.name }) {
+		w.pending = append(w.pending, tableRecord{table, record})
+	}
+}
+
+func (w *referenceWalk) addChange(old, next *Table, change Change[Record]) {
+	if change.Kind == Removed {
+		w.add(old, change.Old)
+	} else {
+		w.add(next, change.New)
+	}
+}
+
+// addTargets adds the changes of all referenced types but the tracked one.
+func (w *referenceWalk) addTargets(old, next *State) {
+	added := []string{w.typeName}
+	for _, reference := range w.references {
+		if !slices.Contains(added, reference.target) {
+			added = append(added, reference.target)
+			before, after := old.Table(reference.target), next.Table(reference.target)
+			for change := range after.ChangesSince(before) {
+				w.addChange(before, after, change)
+			}
+		}
+	}
+}
+
+// referrers iterates over the records of the tracked type that lead to a change, each once.
+func (w *referenceWalk) referrers(old, next *State) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		w.addTargets(old, next)
+		visited, key := map[*Table]*rowSet{}, make([]byte, 0, keyOnStack)
+		for _, reference := range w.references {
+			visited[reference.table] = &rowSet{}
+		}
+		for len(w.pending) > 0 {
+			target := w.pending[len(w.pending)-1]
+			w.pending, key = w.pending[:len(w.pending)-1], target.table.appendKeyOf(key[:0], target.record)
+			for _, reference := range w.references {
+				visit := func(record Record, row int) bool {
+					if !visited[reference.table].add(row) {
+						return true
+					}
+					w.add(reference.table, record)
+					return reference.table.name != w.typeName || yield(record)
+				}
+				if reference.target == target.table.name && !reference.findHashed(key, receiver{rows: visit}) {
+					return
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,57 @@
+package hollowcast
+
+import "slices"
+
+// walk passes each record that has a key in these spans to yield, once. The spans ascend and do not overlap.
+func (x *Index) walk(spans []span, yield visitor) {
+	seenInRuns, seenAlongPath, goesOn := rowSet{}, make([]rowSet, len(x.via)), true
+	mayRepeat := !isOneKey(spans) && !x.hasOneKeyEach()
+	visit := receiver{rows: func(record Record, row int) bool {
+		if x.via != nil {
+			goesOn = visitReferrers(x.table, record, x.via, seenAlongPath, yield)
+		} else if !mayRepeat || seenInRuns.add(row) {
+			goesOn = yield(record, row)
+		}
+		return goesOn
+	}}
+	for at := 0; goesOn && at < len(spans); at++ {
+		switch keys := &spans[at]; {
+		case !x.isSorted:
+			x.findHashed(keys.from, visit)
+		case x.isBackward:
+			x.scan(&spans[len(spans)-1-at], visit)
+		case keys.isKey():
+			x.findSorted(keys.from, visit)
+		default:
+			x.scan(keys, visit)
+		}
+	}
+}
+
+// visitReferrers passes the records that lead to a record of a table to yield, and returns false if that does. seen has
+// the rows that each of the reference indexes has found before.
+func visitReferrers(table *Table, target Record, via []*Index, seen []rowSet, yield visitor) bool {
+	var buffer [keyOnStack]byte
+	return via[0].findHashed(table.appendKeyOf(buffer[:0], target), receiver{rows: func(record Record, row int) bool {
+		if !seen[0].add(row) {
+			return true
+		} else if len(via) == 1 {
+			return yield(record, row)
+		}
+		return visitReferrers(via[0].table, record, via[1:], seen[1:], yield)
+	}})
+}
+
+// pathOf returns the way from a record to the only value of a field of the index, or nil if there can be several.
+func (x *Index) pathOf(name string) []*slot {
+	path := x.table.layout.named(name)
+	if path == nil || path[len(path)-1].typ.kind == kindList || x.hasWords || x.via != nil {
+		return nil
+	}
+	return path
+}
+
+// hasOneKeyEach tells whether each record that the index finds has exactly one key.
+func (x *Index) hasOneKeyEach() bool {
+	return !slices.ContainsFunc(x.names, func(name string) bool { return x.pathOf(name) == nil })
+}
