@@ -118,3 +118,13 @@ func TestBackwardIsExactlyTheReverseOrder(t *testing.T) {
 	highest, _ := index.Backward().Get()
 	equal(t, highest.Field("id").Int(), 61)
 }
+
+func TestEqualFingerprintsNeedNoComparison(t *testing.T) {
+	h := newHistory(t).publish(numbered(300), "--key=id")
+	old := h.open().State()
+	other := newHistory(t).publish(numbered(300), "--key=id").open().State()
+	equal(t, hollowcast.Unshared(old.Table("Item"), other.Table("Item")), 0)
+	// The same bytes have another meaning under another name, except in every fifth record, which has the default.
+	renamed := newHistory(t).publish(strings.ReplaceAll(numbered(300), `"n"`, `"m"`), "--key=id").open().State()
+	equal(t, strings.Count(changes(old, renamed), "changed"), 240)
+}

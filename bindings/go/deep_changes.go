@@ -13,8 +13,8 @@ const referencesFeature = "references"
 // TrackReferences enables [State.DeepChangesSince] for a type. It indexes all references that can be reached from the
 // type, except those that are excluded, such as "Package.depends", and those to types that [Types] leaves out.
 func TrackReferences(typeName string, excluded ...string) Option {
-	hello := lines.Format("needs", referencesFeature) + lines.Format("track", append([]string{typeName}, excluded...)...)
-	return func(all *options) { all.hello += hello }
+	track := lines.Format("track", append([]string{typeName}, excluded...)...)
+	return func(all *options) { all.hello += lines.Format("needs", referencesFeature) + track }
 }
 
 // tracking has the reference indexes that lead back to a type. Its hash names the references.

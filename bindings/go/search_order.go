@@ -115,7 +115,8 @@ func (x *Index) encodeKeys(matches []match) (ok bool) {
 		start := len(keys)
 		for field, path := range paths {
 			value := matches[at].record.follow(path)
-			if keys, ok = appendIndexField(keys, value, x.fields[field], field == len(paths)-1, false); !ok || value.isDefault {
+			keys, ok = appendIndexField(keys, value, x.fields[field], field == len(paths)-1, false)
+			if !ok || value.isDefault {
 				return false
 			}
 		}

@@ -86,7 +86,8 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 	}
 	for _, line := range view {
 		if line[0] == "tracks" {
-			v.state.tracked = append(v.state.tracked, tracking{line.Text(1), line.Word(2), v.referencesOf(line.From(3))})
+			added := tracking{line.Text(1), line.Word(2), v.referencesOf(line.From(3))}
+			v.state.tracked = append(v.state.tracked, added)
 		}
 	}
 	return v.state, nil

@@ -143,7 +143,9 @@ func (d *Dataset) declarations() string {
 }
 
 func (d *Dataset) run(input *input, arguments []string) error {
-	own := []string{"-", "--format=jsonl", "--allow-shrink", "--allow-empty", "--allow-missing=*", "--new-type", "--widen"}
+	own := []string{
+		"-", "--format=jsonl", "--allow-shrink", "--allow-empty", "--allow-missing=*", "--new-type", "--widen",
+	}
 	return d.publish(input.lines.String(), append(own, arguments...)...)
 }
 
