@@ -51,8 +51,9 @@ public final class Index {
         /** Returns the class in which a stored value gets its key. Unlike a string, bytes are never respelled. */
         Class<?> storedClass() {
             if (type.isPointer()) {
-                boolean isParsed = label.equals("ip") || label.equals("network") || Keys.isLongDecimal(type);
-                return isParsed ? String.class : byte[].class;
+                boolean takesString = type.kind() == ValueType.Kind.TEXT && label.isEmpty() || label.equals("ip")
+                        || label.equals("network") || Keys.isLongDecimal(type);
+                return takesString ? String.class : byte[].class;
             }
             return type.kind() == ValueType.Kind.FLOAT ? Double.class : State.keyClass(type);
         }
