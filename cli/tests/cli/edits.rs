@@ -60,6 +60,30 @@ fn a_merge_keeps_the_fields_that_it_lacks() {
     assert_eq!(sandbox.run("get", &["3"]).json()["title"], "Mirror");
 }
 
+/// The cells are compared with the stored texts. Reading one of those wrote the plain rows of its whole shard.
+#[test]
+fn an_upsert_from_a_table_unpacks_no_shard() {
+    fn largest_file(path: &std::path::Path) -> u64 {
+        match std::fs::read_dir(path) {
+            Ok(entries) => entries.map(|entry| largest_file(&entry.unwrap().path())).max().unwrap_or(0),
+            Err(_) => path.metadata().map_or(0, |file| file.len()),
+        }
+    }
+    let sandbox = Sandbox::new();
+    let rows: Vec<_> = (0..3000).map(|id| format!("K-{id},a teapot with the number {id}\n")).collect();
+    sandbox
+        .publish("1.csv", &format!("id,title\n{}", rows.concat()), &["--type", "Item", "--key", "id"])
+        .succeeds();
+    let changes = [("u.jsonl", r#"{"id":"K-1","title":"mug 1"}"#), ("u.csv", "id,title\nK-2,mug 2\n")];
+    let [after_json, after_table] = changes.map(|(name, content)| {
+        let (file, host) = (sandbox.file(name, content), sandbox.folder().join(format!("host of {name}")));
+        let arguments = ["--upsert", file.to_str().unwrap(), "--state-dir", host.to_str().unwrap()];
+        sandbox.run("publish", &arguments).succeeds();
+        largest_file(&host)
+    });
+    assert!(after_table < 2 * after_json, "{after_table} and {after_json} bytes");
+}
+
 /// So many changes make the producer unpack the stored rows. A complete file must give the same records.
 #[test]
 fn a_merge_into_every_record_equals_a_complete_file() {

@@ -45,11 +45,7 @@ pub(crate) struct FieldReader {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct FieldValue<'a>(Value<'a>);
 
-impl<'a> FieldValue<'a> {
-    pub(crate) fn text(self) -> Option<&'a str> {
-        if let Value::Bytes(bytes) = self.0 { str::from_utf8(bytes).ok() } else { None }
-    }
-
+impl FieldValue<'_> {
     pub(crate) fn is_null(self) -> bool {
         self.0 == Value::Null
     }

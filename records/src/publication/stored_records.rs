@@ -1,10 +1,15 @@
 //! Shows the first pass over a table what the dataset has of its type.
 
+use std::collections::HashMap;
+
 use hollowcast::State;
+use hollowcast::internal::prelude::*;
+use hollowcast::internal::schema::fields_by_column;
+use hollowcast::internal::wire::{DynamicStruct, DynamicValue};
+use hollowcast::schema::{Field, StructIndex};
 use hollowcast::state::Table;
 
 use super::types::TypeInput;
-use crate::filter::values::FieldValue;
 use crate::ingest::{KeyParser, StoredRecords};
 
 /// The records of a type in the newest version.
@@ -12,14 +17,18 @@ pub(super) struct NewestRecords<'n> {
     input: &'n TypeInput,
     newest: &'n State,
     table: &'n Table,
+    structure: StructIndex,
+    fields: HashMap<&'n str, &'n Field>,
     /// `None` for a type without a key.
     parser: Option<KeyParser>,
 }
 
 impl<'n> NewestRecords<'n> {
     pub(super) fn of(input: &'n TypeInput, newest: &'n State) -> Option<Self> {
-        let parser = KeyParser::new(newest.schema(), newest.schema().find_type(&input.name)?).ok();
-        Some(Self { input, newest, table: newest.table(&input.name)?, parser })
+        let (schema, index) = (newest.schema(), newest.schema().find_type(&input.name)?);
+        let (structure, parser) = (schema.record_type(index).structure, KeyParser::new(schema, index).ok());
+        let fields = fields_by_column(schema.structure(structure));
+        Some(Self { input, newest, table: newest.table(&input.name)?, structure, fields, parser })
     }
 
     /// Returns a key to remove that the dataset has only without the spaces around it.
@@ -41,11 +50,24 @@ impl StoredRecords for NewestRecords<'_> {
     }
 
     fn any_text(&self, field: &str, test: &mut dyn FnMut(&str) -> bool) -> bool {
-        let Some(field) = self.input.field_in(self.newest.schema(), field) else { return false };
-        let mut values = Vec::new();
+        let Some(&field) = self.fields.get(field) else { return false };
         self.table.rows().any(|row| {
-            field.read(row, &mut values).is_ok()
-                && values.drain(..).filter_map(FieldValue::text).any(|text| !text.is_empty() && test(text))
+            row.with_whole(|record| {
+                let record = DynamicStruct::new(self.newest.schema(), self.structure, record);
+                record.value(field).is_ok_and(|value| has_text(value, test))
+            })
         })
+    }
+}
+
+/// Tells whether a value is a text that is not empty and passes `test`, or has one as an element or optional value.
+fn has_text(value: DynamicValue<'_>, test: &mut dyn FnMut(&str) -> bool) -> bool {
+    match value {
+        DynamicValue::Text(text) => !text.is_empty() && test(text),
+        DynamicValue::List(list) => list.iter().flatten().any(|element| has_text(element, test)),
+        DynamicValue::Struct(group) => {
+            group.as_optional().and_then(Result::ok).is_some_and(|inner| has_text(inner, test))
+        }
+        _ => false,
     }
 }

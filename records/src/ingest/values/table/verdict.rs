@@ -352,11 +352,6 @@ impl<'c> Cells<'c> {
 
     /// Refuses a cell that breaks the form of all stored texts: digits of one length, or dates of ISO 8601.
     fn refuse_other_form(self) -> Result<(), InputError> {
-        if self.seen.shortest.is_none()
-            && self.first(&[Sort::Fraction, Sort::Undated, Sort::Timestamp]).is_none()
-        {
-            return Ok(());
-        }
         let mut example = String::new();
         self.any_stored(|text| {
             text.clone_into(&mut example);
