@@ -238,7 +238,16 @@ REFUSALS = [
         None,
         prepare=OMITS_QUOTA,
     ),
-    Row("rename a type, and add it", (*FILES, *DECLARING), Source(), "Product", "new-type", (), HAS_PRODUCTS),
+    Row(
+        "rename a type, and add it",
+        # A copy has exactly the types of its source.
+        but((*FILES, *DECLARING), "from"),
+        Source(),
+        "Product",
+        "new-type",
+        (),
+        HAS_PRODUCTS,
+    ),
     Row(
         "rename a type, and keep the old one",
         but(TYPED, *PYTHON),
@@ -250,7 +259,7 @@ REFUSALS = [
     ),
     Row(
         "rename a type, and drop the old one",
-        DECLARING,
+        (*DECLARING, "from"),
         Source(),
         "Product",
         "drop-type=Product",
