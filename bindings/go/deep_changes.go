@@ -2,6 +2,7 @@ package hollowcast
 
 import (
 	"iter"
+	"runtime"
 	"slices"
 
 	"hollowcast/internal/lines"
@@ -56,20 +57,40 @@ func (s *State) DeepChangesSince(old *State, typeName string) (iter.Seq[Change[R
 			own[change.New] = true
 			walk.addChange(before, next, change)
 		}
-		affected := next.All()
-		if earlier := old.tracking(typeName); earlier != nil && earlier.hash == tracked.hash ||
-			earlier == nil && old.schema.hash == s.schema.hash {
-			affected = walk.referrers(old, s)
-		}
 		inOld := before.finder(next)
-		for record := range affected {
-			if !own[record] {
-				if previous, _ := inOld(record); !yield(Change[Record]{Changed, next.keyOf(record), previous, record}) {
-					return
-				}
-			}
+		list := func(record Record) bool {
+			previous, _ := inOld(record)
+			return own[record] || yield(Change[Record]{Changed, next.keyOf(record), previous, record})
 		}
+		if !old.hasReferencesOf(s, tracked) {
+			next.All()(list)
+			return
+		}
+		walk.visitReferrers(old, s, func(record Record, row int) bool {
+			if before.hasInRow(row, record) {
+				return yield(Change[Record]{Changed, next.keyOf(record), record, record})
+			}
+			return list(record)
+		})
 	}, nil
+}
+
+// hasReferencesOf tells whether a state has the references that another one tracks.
+func (s *State) hasReferencesOf(other *State, tracked *tracking) bool {
+	if own := s.tracking(tracked.typeName); own != nil {
+		return own.hash == tracked.hash
+	}
+	return s.schema.hash == other.schema.hash
+}
+
+// hasInRow tells whether a record of another version is alive in the same row of this one. That saves a lookup.
+func (t *Table) hasInRow(number int, record Record) bool {
+	if number >= t.rows {
+		return false
+	}
+	defer runtime.KeepAlive(t)
+	part, row := t.locate(number)
+	return part.first.next(row) == record && part.isAlive(row)
 }
 
 // referenceWalk follows references backwards from changed records. The indexes of the newer state suffice, because all
@@ -113,28 +134,26 @@ func (w *referenceWalk) addTargets(old, next *State) {
 	}
 }
 
-// referrers iterates over the records of the tracked type that lead to a change, each once.
-func (w *referenceWalk) referrers(old, next *State) iter.Seq[Record] {
-	return func(yield func(Record) bool) {
-		w.addTargets(old, next)
-		visited, key := map[*Table]*rowSet{}, make([]byte, 0, keyOnStack)
+// visitReferrers passes each record of the tracked type that leads to a change to yield, once.
+func (w *referenceWalk) visitReferrers(old, next *State, yield visitor) {
+	w.addTargets(old, next)
+	visited, key := map[*Table]*rowSet{}, make([]byte, 0, keyOnStack)
+	for _, reference := range w.references {
+		visited[reference.table] = &rowSet{}
+	}
+	for len(w.pending) > 0 {
+		target := w.pending[len(w.pending)-1]
+		w.pending, key = w.pending[:len(w.pending)-1], target.table.appendKeyOf(key[:0], target.record)
 		for _, reference := range w.references {
-			visited[reference.table] = &rowSet{}
-		}
-		for len(w.pending) > 0 {
-			target := w.pending[len(w.pending)-1]
-			w.pending, key = w.pending[:len(w.pending)-1], target.table.appendKeyOf(key[:0], target.record)
-			for _, reference := range w.references {
-				visit := func(record Record, row int) bool {
-					if !visited[reference.table].add(row) {
-						return true
-					}
-					w.add(reference.table, record)
-					return reference.table.name != w.typeName || yield(record)
+			visit := func(record Record, row int) bool {
+				if !visited[reference.table].add(row) {
+					return true
 				}
-				if reference.target == target.table.name && !reference.findHashed(key, receiver{rows: visit}) {
-					return
-				}
+				w.add(reference.table, record)
+				return reference.table.name != w.typeName || yield(record, row)
+			}
+			if reference.target == target.table.name && !reference.findHashed(key, receiver{rows: visit}) {
+				return
 			}
 		}
 	}

@@ -209,30 +209,29 @@ func (l *layout) path(word string) []*slot {
 	return found
 }
 
-// typeOf returns the type of the values at a dotted name, or nil. The name may lead through lists, and through
-// references to these tables.
-func (l *layout) typeOf(name string, tables map[string]*Table) *valueType {
+// typeOf returns the type of the values at a dotted name, or nil, and tells whether the name leads through a list.
+// It may also lead through references to these tables.
+func (l *layout) typeOf(name string, tables map[string]*Table) (found *valueType, isInList bool) {
 	for _, field := range l.slots {
 		inner := field.typ
 		for inner.element != nil {
 			inner = inner.element
 		}
 		if name == field.name {
-			return inner
+			found, isInList = inner, false
 		} else if rest, ok := strings.CutPrefix(name, field.name+"."); ok {
-			var found *valueType
 			if inner.layout != nil {
-				found = inner.layout.typeOf(rest, tables)
+				found, isInList = inner.layout.typeOf(rest, tables)
 			}
 			if target := tables[inner.references]; found == nil && target != nil {
-				found = target.layout.typeOf(rest, tables)
-			}
-			if found != nil {
-				return found
+				found, isInList = target.layout.typeOf(rest, tables)
 			}
 		}
+		if found != nil {
+			return found, isInList || inner != field.typ
+		}
 	}
-	return nil
+	return nil, false
 }
 
 // named returns the fields along a dotted name, or nil.

@@ -131,8 +131,7 @@ func (i intersection) visit(table *Table, yield visitor) {
 		if !i[1:].has(number) {
 			return true
 		}
-		at := partOfRow(table.firstRows, number)
-		part, row := &table.parts[at], number-table.firstRows[at]
+		part, row := table.locate(number)
 		return part.marksOf(row)&dead != 0 || yield(part.first.next(row), number)
 	})
 }

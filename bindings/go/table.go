@@ -261,6 +261,12 @@ func (t *Table) appendKey(bytes []byte, key []any) ([]byte, bool) {
 	return bytes, true
 }
 
+// locate returns the part of a row, and its number there.
+func (t *Table) locate(number int) (*part, int) {
+	at := partOfRow(t.firstRows, number)
+	return &t.parts[at], number - t.firstRows[at]
+}
+
 // appendKeyOf appends the bytes of the primary key of one of the table's records.
 func (t *Table) appendKeyOf(key []byte, record Record) []byte {
 	for _, path := range t.key {

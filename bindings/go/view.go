@@ -103,9 +103,11 @@ func (v *viewReader) finishIndex(index declaredIndex) {
 	if v.state.indexes[index.name] != nil {
 		owner.indexes[index.name] = index.Index
 	}
-	// The line `on` has no unit, since that does not change the order. A search by a time.Duration needs it.
 	for at, name := range index.names {
-		if stored := owner.layout.typeOf(name, v.state.tables); stored != nil && durationUnits[stored.label] != 0 {
+		stored, isInList := owner.layout.typeOf(name, v.state.tables)
+		index.mayRepeat = index.mayRepeat || stored == nil || isInList || index.hasWords
+		// The line `on` has no unit, since that does not change the order. A search by a time.Duration needs it.
+		if stored != nil && durationUnits[stored.label] != 0 {
 			index.fields[at].label = cmp.Or(index.fields[at].label, stored.label)
 		}
 	}

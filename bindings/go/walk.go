@@ -4,8 +4,12 @@ import "slices"
 
 // walk passes each record that has a key in these spans to yield, once. The spans ascend and do not overlap.
 func (x *Index) walk(spans []span, yield visitor) {
-	seenInRuns, seenAlongPath, goesOn := rowSet{}, make([]rowSet, len(x.via)), true
-	mayRepeat := !isOneKey(spans) && !x.hasOneKeyEach()
+	var seenInRuns rowSet
+	var seenAlongPath []rowSet
+	if x.mayRepeat {
+		seenAlongPath = make([]rowSet, len(x.via))
+	}
+	mayRepeat, goesOn := x.mayRepeat && !isOneKey(spans), true
 	visit := receiver{rows: func(record Record, row int) bool {
 		if x.via != nil {
 			goesOn = visitReferrers(x.table, record, x.via, seenAlongPath, yield)
@@ -29,16 +33,16 @@ func (x *Index) walk(spans []span, yield visitor) {
 }
 
 // visitReferrers passes the records that lead to a record of a table to yield, and returns false if that does. seen has
-// the rows that each of the reference indexes has found before.
+// the rows that each of the reference indexes has found before. It is nil if none can be found twice.
 func visitReferrers(table *Table, target Record, via []*Index, seen []rowSet, yield visitor) bool {
 	var buffer [keyOnStack]byte
 	return via[0].findHashed(table.appendKeyOf(buffer[:0], target), receiver{rows: func(record Record, row int) bool {
-		if !seen[0].add(row) {
+		if seen != nil && !seen[len(via)-1].add(row) {
 			return true
 		} else if len(via) == 1 {
 			return yield(record, row)
 		}
-		return visitReferrers(via[0].table, record, via[1:], seen[1:], yield)
+		return visitReferrers(via[0].table, record, via[1:], seen, yield)
 	}})
 }
 
