@@ -1,6 +1,7 @@
 package hollowcast;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -258,6 +259,38 @@ class ReferencesTest extends Fixture {
         assertEquals(0, old.search("Tool").words("words", "ada k").count());
         rejects("call trackReferences(\"Tool\")", () -> untracked.deepChangesSince(old, "Tool"));
         rejects("is on Tool, not on Person", () -> next.search("Person").equal("owner", "Lin"));
+    }
+
+    @PrimaryKey({"city", "street"})
+    record Place(String note, String city, int visits, String street, String country) { }
+
+    record Stop(Place place) { }
+
+    @PrimaryKey("id")
+    record Trip(int id, Place from, Place to) { }
+
+    @PrimaryKey("id")
+    record Tour(int id, List<Stop> stops) { }
+
+    /** Packed rows share the texts that repeat, and unpack the others from tokens. */
+    @Test
+    void textKeysAndSeveralWaysToATargetFindEachRecordOnce() throws Exception {
+        List<Place> places = IntStream.range(0, 3000).mapToObj(at -> new Place("note " + at,
+                List.of("", "K\u00f6ln", "Springfield".repeat(20)).get(at % 3), at,
+                at == 0 ? "" : "Stra\u00dfe " + at + " of".repeat(at % 70), "c" + at / 100)).toList();
+        var objects = new ArrayList<Object>();
+        for (int at = 1; at < places.size(); at++) {
+            objects.add(new Trip(at, places.get(at - 1), places.get(at)));
+            objects.add(new Tour(at, List.of(new Stop(places.get(at - 1)), new Stop(places.get(at)))));
+        }
+        dataset.publish(objects);
+        State state = open(true, builder -> builder.hashIndex("trips", "Trip", "from.country")
+                .hashIndex("tours", "Tour", "stops.place.country")).state();
+        assertNotNull(state.table("Place").parts[0].packed());
+        assertEquals(IntStream.rangeClosed(1, 100).boxed().toList(),
+                state.index("trips", Trip.class).find("c0").stream().map(Trip::id).sorted().toList());
+        assertEquals(IntStream.rangeClosed(100, 200).boxed().toList(),
+                state.index("tours", Tour.class).find("c1").stream().map(Tour::id).sorted().toList());
     }
 
     private TestDataset shop() {
