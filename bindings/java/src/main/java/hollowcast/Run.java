@@ -65,14 +65,29 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, long
     /** Returns the group of a key in a run that is not sorted, or null. */
     Group find(byte[] key, long hash) {
         int bucket = Part.scale(hash, buckets);
-        for (int at = startOf(bucket); at < startOf(bucket + 1);) {
-            Group group = groupAt(at);
-            if (group.compare(key) == 0) {
-                return group;
+        for (int at = startOf(bucket), end = startOf(bucket + 1); at < end;) {
+            int count = afterLength(at);
+            int from = afterLength(count);
+            int rows = from + lengthAt(at);
+            at = rows + 4 * lengthAt(count);
+            if (rows - from == key.length && hasBytes(from, key)) {
+                return new Group(this, from, rows, at);
             }
-            at = group.end;
         }
         return null;
+    }
+
+    /** It begins with the last word, because many keys share their first ones. */
+    private boolean hasBytes(int from, byte[] key) {
+        if (key.length < Long.BYTES) {
+            return compare(from, key.length, 0, key) == 0;
+        }
+        for (int at = key.length - Long.BYTES; at > 0; at -= Long.BYTES) {
+            if (groups.getLong(from + at) != Xxh3.u64(key, at)) {
+                return false;
+            }
+        }
+        return groups.getLong(from) == Xxh3.u64(key, 0);
     }
 
     /** Returns the number of keys in a sorted run that are below some bytes. */
