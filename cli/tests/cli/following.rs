@@ -110,7 +110,7 @@ async fn indexes_along_paths_change_no_answer_and_a_renamed_target_does() {
     let paths =
         ["shop.city", "shop.floor", "shop.owner.name", "shop.owner.born", "also.owner", "items.title"];
     let indexed =
-        paths.iter().fold(builder(), |all, path| all.index(IndexDefinition::sorted(*path, "Order", [*path])));
+        paths.iter().fold(builder(), |all, path| all.index(IndexDefinition::sorted(path, "Order", [path])));
     let indexed = indexed.index(IndexDefinition::hash("both", "Order", ["also.city", "also.owner"]));
     let (plain, indexed) = (builder().start().await.unwrap(), Box::pin(indexed.start()).await.unwrap());
     let ask = |consumer: &Consumer, line: &str| -> hollowcast::Result<(Vec<u64>, u64)> {

@@ -19,6 +19,7 @@ use crate::ingest::{Fault, KeyParser, bytes_of_base64, cell_bits, plain_duration
 
 /// Compares the values at a path with an operand.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about the field")]
 pub(super) struct Comparison {
     /// The dotted name of the field in files and output.
     pub(super) field: String,

@@ -40,7 +40,7 @@ impl Way {
         let steps = path.crossed.iter().zip(onward).map(|(reference, pointer)| {
             let verdicts = Verdicts::new(state, &path.schema.record_type(reference.target).name)
                 .map_err(|error| FilterError::Unreachable { path: path.name(), reason: error.to_string() })?;
-            Ok(Step { reference: reference.clone(), wanted: Wanted::only(pointer.into_iter()), verdicts })
+            Ok(Step { reference: reference.clone(), wanted: Wanted::only(pointer), verdicts })
         });
         Ok(Self { schema: Arc::clone(state.schema()), steps: steps.collect::<Result<_, _>>()? })
     }

@@ -100,7 +100,7 @@ impl<'s, R> Search<'s, R> {
         let index = self.index(index)?;
         index.expect_sorted()?;
         let bound = |bound: Bound<&K>| {
-            let values = bound.map(|key| key.index_values());
+            let values = bound.map(SearchKey::index_values);
             index.bound(values.as_ref().map(AsRef::as_ref))
         };
         let (from, to) = (index.above_null(bound(range.start_bound())?), bound(range.end_bound())?);

@@ -69,7 +69,7 @@ impl ReferenceKeys {
         mut each: impl FnMut(&[u8]),
     ) -> Result<(), WireError> {
         self.plan.visit(schema, record, &mut |_, key| {
-            each(self.target_keys.respelled(key).as_deref().unwrap_or(key))
+            each(self.target_keys.respelled(key).as_deref().unwrap_or(key));
         })
     }
 }

@@ -70,7 +70,7 @@ pub(super) fn check(
     differs.extend(differing(&old.sources, &new.sources).into_iter().map(Record::Source));
     differs.extend(differing(&old.maintainers, &new.maintainers).into_iter().map(Record::Maintainer));
     let only = |one: &Catalogue, other: &Catalogue| {
-        Vec::from_iter(one.packages.keys().filter(|id| !other.packages.contains_key(id)).copied())
+        one.packages.keys().filter(|id| !other.packages.contains_key(id)).copied().collect::<Vec<_>>()
     };
     let is_changed =
         |id: &u32| [old, new].iter().any(|it| !reached(it, *id, follows_depends).is_disjoint(&differs));

@@ -30,7 +30,7 @@ async fn generated_code_reads_the_first_type_of_a_path() {
     assert!(by_item.get(&state, 99).is_none(), "the reference dangles");
     let search = consumer.table::<parcel::Owned, u32>().unwrap().search(&state).unwrap();
     let search = search.equal("item", 7).unwrap().order_by("id").unwrap().reversed().unwrap();
-    assert_eq!(Vec::from_iter(search.rows().unwrap().map(|parcel| parcel.get_id())), [3, 1]);
+    assert_eq!(search.rows().unwrap().map(parcel::Reader::get_id).collect::<Vec<_>>(), [3, 1]);
 }
 
 #[tokio::test]
@@ -49,7 +49,7 @@ async fn the_first_type_of_a_path_may_be_partial() {
     found.sort_unstable();
     let named =
         model.packages.iter().filter(|(_, it)| model.maintainer(it).is_some_and(|it| it.name.is_some()));
-    assert_eq!(found, Vec::from_iter(named.map(|(id, _)| *id)));
+    assert_eq!(found, named.map(|(id, _)| *id).collect::<Vec<_>>());
     assert!(!found.is_empty());
 }
 
@@ -92,7 +92,7 @@ async fn a_reference_is_found_by_value_and_excluded_in_one_place() {
     let change = StateChange { previous, state: consumer.state() };
     assert_eq!(ids(change.state.index("from").unwrap().find(&["new".into()]).unwrap()), [1]);
     assert_eq!(
-        Vec::from_iter(change.deep_keys("Link").unwrap().changed.iter().map(ToString::to_string)),
+        change.deep_keys("Link").unwrap().changed.iter().map(ToString::to_string).collect::<Vec<_>>(),
         ["2"]
     );
 }

@@ -101,13 +101,17 @@ fn check_pages(search: Search<'_>, matches: &[(&u32, &Package)], dice: &Dice) ->
         keys.reverse();
         search = search.reversed()?;
     }
-    assert_eq!(ids(search.rows()?), Vec::from_iter(keys.iter().map(|key| key.1)), "{search:?}");
+    assert_eq!(ids(search.rows()?), keys.iter().map(|key| key.1).collect::<Vec<_>>(), "{search:?}");
     // The second cursor may come from another version.
     let own = keys.get(keys.len() / 2).copied();
     for cursor in own.into_iter().chain([(Some(dice.below(400)), dice.below(60))]) {
         let page = search.clone().after(cursor)?;
         let rest = keys.iter().filter(|key| if is_reversed { **key < cursor } else { **key > cursor });
-        assert_eq!(ids(page.rows()?.take(20)), Vec::from_iter(rest.take(20).map(|key| key.1)), "{page:?}");
+        assert_eq!(
+            ids(page.rows()?.take(20)),
+            rest.take(20).map(|key| key.1).collect::<Vec<_>>(),
+            "{page:?}"
+        );
         assert_eq!(page.count(), keys.len() as u64);
     }
     Ok(())
@@ -122,21 +126,24 @@ fn check_orders_of_lists(state: &State, model: &Catalogue) -> Result<()> {
     first.sort_unstable();
     last.sort_unstable_by(|left, right| right.cmp(left));
     let by_tag = search.clone().order_by("tags")?;
-    assert_eq!(ids(by_tag.rows()?), Vec::from_iter(first.iter().map(|key| key.1)));
-    assert_eq!(ids(by_tag.reversed()?.rows()?), Vec::from_iter(last.iter().map(|key| key.1)));
+    assert_eq!(ids(by_tag.rows()?), first.iter().map(|key| key.1).collect::<Vec<_>>());
+    assert_eq!(ids(by_tag.reversed()?.rows()?), last.iter().map(|key| key.1).collect::<Vec<_>>());
 
     let name =
         |package: &Package| model.uploader_names(package).into_iter().filter(|name| *name >= "Al").min();
     let found = ids(search.range("uploader", "Al"..)?.order_by("uploader")?.rows()?);
     assert!(found.is_sorted_by_key(|id| name(&model.packages[id])));
-    assert_eq!(sorted(found), Vec::from_iter(small.filter(|(_, it)| name(it).is_some()).map(|(id, _)| *id)));
+    assert_eq!(
+        sorted(found),
+        small.filter(|(_, it)| name(it).is_some()).map(|(id, _)| *id).collect::<Vec<_>>()
+    );
     Ok(())
 }
 
 /// The lookups of an index follow references too.
 fn check_paths(state: &State, model: &Catalogue) -> Result<()> {
     let scan = |test: &dyn Fn(&Package) -> bool| {
-        Vec::from_iter(model.packages.iter().filter(|(_, it)| test(it)).map(|(id, _)| *id))
+        model.packages.iter().filter(|(_, it)| test(it)).map(|(id, _)| *id).collect::<Vec<_>>()
     };
     let (maintainer, uploader) = (state.index("maintainer").unwrap(), state.index("uploader").unwrap());
     for name in NAMES {
