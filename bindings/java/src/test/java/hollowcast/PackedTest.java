@@ -29,6 +29,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -215,7 +216,8 @@ class PackedTest extends Fixture {
         var fields = new RandomFields(items.layout, random);
         int errors = 0;
         // A damaged code can make each row as large as the format allows, so a few must do.
-        for (Struct record : items.stream().skip(first).limit(4).toList()) {
+        // The stream has no size, because damage can change the number of rows.
+        for (Struct record : StreamSupport.stream(items.spliterator(), false).skip(first).limit(4).toList()) {
             errors += countDamage(() -> state.read(record, Whole.class));
             errors += countDamage(() -> Json.of(fields.read(record)));
             errors += countDamage(() -> {
