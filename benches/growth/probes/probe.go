@@ -14,7 +14,7 @@ import (
 )
 
 // sink keeps the compiler from leaving a read out.
-var sink int64
+var sink int64 //nolint:unused // Writing it is its purpose.
 
 func report(feature string, calls int, call func()) {
 	began := time.Now()
