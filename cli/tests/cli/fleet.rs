@@ -115,6 +115,41 @@ fn pods_of_one_host_are_told_apart_and_keep_their_journals() {
     lists(&sandbox, &["jobs-2 (pod shop-b)", "jobs-2 (pod shop-c)"]);
 }
 
+#[cfg(feature = "services")]
+#[tokio::test(flavor = "multi_thread")]
+async fn a_laptop_that_follows_the_page_does_not_disturb_a_rollout() {
+    use crate::guide::{follow_in, page};
+
+    let sandbox = published();
+    sandbox.publish("2.csv", "icao\nEDDF\nKJFK\n", &["--plan", "canary:1s,100%"]).succeeds();
+    let _canary = start(sandbox.command("watch").args(["--name", "proxy", "--ring", "canary"]));
+    first_listed(&mut sandbox.command("fleet"), 2);
+
+    let text = page("docs/fleet.md").replace("s3://acme-data/features", sandbox.dataset().to_str().unwrap());
+    let (_, rest) = text.split_once("\n## Local development").unwrap();
+    let (section, _) = rest.split_once("\n## ").unwrap();
+    // The page says that the commands can be repeated.
+    follow_in(&sandbox, &section.repeat(2), || {});
+
+    let copy = sandbox.folder().join("data/features");
+    let builder = Consumer::builder(&Dataset::open(copy.clone()).unwrap()).memory(Memory::Heap);
+    let builder = builder.name("proxy").host("laptop").ring("canary");
+    let builder = builder.accept(|old, _| old.map_or(Ok(()), |_| Err("no room".into())));
+    let laptop = builder.start().await.unwrap();
+    // The rejected version gets the same number as the one that is being rolled out.
+    let edited = sandbox.file("edited.csv", "icao\nEDDF\nKJFK\nEGLL\n");
+    RunResult::from(sandbox.program().arg("publish").arg(&copy).arg(edited).run_to_end()).succeeds();
+    laptop.refresh().await.unwrap_err();
+    until(|| {
+        let listed = RunResult::from(sandbox.program().arg("fleet").arg(&copy).run_to_end()).stdout;
+        if listed.contains("refused version 2") { Ok(()) } else { Err(listed) }
+    });
+
+    let rollout = sandbox.run("rollout run", &["--until-done", "--poll", "100ms"]).succeeds();
+    assert!(rollout.stdout.contains("version 2 is released to 100%"), "{rollout:?}");
+    lists(&sandbox, &["jobs-2"]);
+}
+
 #[test]
 fn a_consumer_that_cannot_report_follows_nevertheless_semantics_34() {
     let sandbox = published();
