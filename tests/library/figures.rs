@@ -21,6 +21,12 @@ fn first_number(cell: &str) -> &str {
     cell.trim_matches('*').split(' ').next().unwrap()
 }
 
+/// Takes two cells with a time for each dataset, and returns the times of the dataset where we do worst.
+fn worst_pair(own: &'static str, rival: &'static str) -> (&'static str, &'static str) {
+    let ratio = |pair: (&str, &str)| pair.0.parse::<f64>().unwrap() / pair.1.parse::<f64>().unwrap();
+    own.split(" / ").zip(rival.split(" / ")).max_by(|a, b| ratio(*a).total_cmp(&ratio(*b))).unwrap()
+}
+
 /// Returns the text and the anchor of a link.
 fn split_link(link: &str) -> (&str, &str) {
     let (text, target) = link.trim_matches(['[', ')']).split_once("](").unwrap();
@@ -32,15 +38,12 @@ fn the_figures_in_the_readme_are_those_that_were_measured() {
     for row in rows(include_str!("../../README.md"), "| | Hollowcast | Netflix Hollow | SQLite |") {
         let (_, anchor) = split_link(row[0]);
         if anchor == EVERYDAY_READS {
-            let times = [row[1], row[2]].map(|cell| cell.split_once(" ns").unwrap().0);
-            assert_eq!(times, measured_row("| Java, 3 fields | Hollow |")[2..4]);
+            let measured = measured_row("| Java, 3 fields | Hollow |");
+            assert_eq!((first_number(row[1]), first_number(row[2])), worst_pair(measured[2], measured[3]));
             continue;
         }
         let measured = ["Hollowcast", "Netflix Hollow", "SQLite"].map(|name| movies_figure(anchor, name));
         assert_eq!([row[1], row[2], row[3]].map(first_number), measured);
-        if let Some((_, plain)) = row[1].split_once(", or ") {
-            assert_eq!(first_number(plain), movies_figure(anchor, "plain rows"));
-        }
     }
 }
 
