@@ -18,6 +18,7 @@ const { errorOf } = require("./error.js");
  * @property {string} schema the JSON of the fields of each struct and group
  *
  * @typedef {[method: string, index: string, ...keys: unknown[]]} Term has the keys in their stored form
+ * @typedef {{isShared: true}} Shared the key that `shareKey` has just returned
  * @typedef {{index: number, count: number}} Part
  * @typedef {import("./error.js").Failure} Failure
  * @typedef {{consumer: number} & (
@@ -50,9 +51,9 @@ const { errorOf } = require("./error.js");
  *   fields of a record, or the path to one
  * @property {(projection: number) => void} releaseProjection
  * @property {(state: number, table: number, names: string) => void} nameFields the JSON of dotted names that the program reads
- * @property {(state: number, projection: number, key: unknown) => unknown} read sends a tape
- * @property {(state: number, projection: number, key: unknown) => any} readField sends a tape for a struct or a list
- * @property {(state: number, table: number, key: unknown) => boolean} has
+ * @property {(projection: number, key: Shared) => unknown} read sends a tape
+ * @property {(projection: number, key: Shared) => any} readField sends a tape for a struct or a list
+ * @property {(state: number, table: number, key: Shared) => boolean} has
  * @property {(state: number, table: number, key: unknown, count: number) => number} partOf
  * @property {(state: number, index: number, key: unknown, projection: number) => unknown} first sends a tape
  * @property {(value: unknown, isNetwork: boolean) => unknown} spellAddress leaves other values as they are
@@ -60,7 +61,9 @@ const { errorOf } = require("./error.js");
  * @property {() => void} collected ends the wait after the event `shortage`
  * @property {(bytes: number) => void} adjustMemory
  * @property {(state: number, table: number) => number} scan returns a cursor
- * @property {(state: number, term: Term, isReverse: boolean) => number} walk returns a cursor in one index
+ * @property {(state: number, index: number, key: unknown, isReverse: boolean) => number} find returns a cursor
+ * @property {Addon["find"]} startingWith
+ * @property {(state: number, index: number, ends: [unknown, unknown], isReverse: boolean) => number} range
  * @property {(state: number, type: string, terms: Term[]) => number} search returns a cursor
  * @property {(state: number, type: string, terms: Term[]) => number} count
  * @property {(older: number, newer: number, type: string, isDeep: boolean) => number} changes returns a cursor
@@ -73,6 +76,25 @@ let receive;
 
 /** The cells of the last tape. */
 const sharedCells = new Float64Array(1 << 14);
+
+const LENGTH_BYTES = 4;
+const LONGEST_SHARED_KEY = 254;
+/** The length and the bytes of the last key. */
+const sharedKey = new Uint8Array(LENGTH_BYTES + LONGEST_SHARED_KEY);
+
+/**
+ * Returns the key. If it is a short ASCII text, the next lookup takes it from `sharedKey`, which is faster.
+ * @param {any} key
+ * @returns {Shared}
+ */
+function shareKey(key) {
+  sharedKey[0] = LONGEST_SHARED_KEY + 1;
+  if (typeof key !== "string" || key.length > LONGEST_SHARED_KEY) return key;
+  let bits = 0;
+  for (let at = 0; at < key.length; at++) bits |= sharedKey[LENGTH_BYTES + at] = key.charCodeAt(at);
+  if (bits < 0x80) sharedKey[0] = key.length;
+  return /** @type {any} */ (key);
+}
 
 /** @returns {string} */
 function findAddon() {
@@ -105,6 +127,7 @@ function load() {
     () => JSON.parse(addon.events()).forEach(receive),
     (/** @type {string} */ code, /** @type {string} */ message) => errorOf({ code, message }),
     new Uint8Array(sharedCells.buffer),
+    sharedKey,
     (/** @type {unknown[]} */ ...values) => values,
   );
 }
@@ -116,4 +139,4 @@ function onEvent(receiver) {
   receive = receiver;
 }
 
-module.exports = { addon, onEvent, sharedCells };
+module.exports = { addon, onEvent, shareKey, sharedCells };

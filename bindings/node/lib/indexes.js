@@ -58,7 +58,7 @@ class Index {
    * @param {import("../index.js").ScanOptions} [options]
    */
   find(key, options) {
-    return this.#walk("equal", [key], options);
+    return this.#walk(addon.find, this.#store(key), options);
   }
 
   /**
@@ -66,7 +66,7 @@ class Index {
    * @param {import("../index.js").ScanOptions} [options]
    */
   startingWith(key = [], options = undefined) {
-    return this.#walk("startingWith", [key], options);
+    return this.#walk(addon.startingWith, this.#store(key), options);
   }
 
   /**
@@ -75,17 +75,17 @@ class Index {
    * @param {import("../index.js").ScanOptions} [options]
    */
   range(from = [], to = [], options = undefined) {
-    return this.#walk("range", [from, to], options);
+    return this.#walk(addon.range, [this.#storeBound(from), this.#storeBound(to)], options);
   }
 
   /**
-   * @param {string} method
-   * @param {unknown[]} keys
+   * @template Key
+   * @param {(state: number, index: number, key: Key, isReverse: boolean) => number} open
+   * @param {Key} key
    * @param {import("../index.js").ScanOptions} [options]
    */
-  #walk(method, keys, options) {
-    const reverse = isReverse(options);
-    return iterate(addon.walk(this.#held.handle, Index.term(this, method, keys), reverse), this.#records);
+  #walk(open, key, options) {
+    return iterate(open(this.#held.handle, this.#position, key, isReverse(options)), this.#records);
   }
 
   /**

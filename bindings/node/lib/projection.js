@@ -1,7 +1,7 @@
 // The compiled reads of a table. The addon has one half of each, which unpacks the fields and writes them to a tape.
 "use strict";
 
-const { addon } = require("./addon.js");
+const { addon, shareKey } = require("./addon.js");
 const { Tape } = require("./tape.js");
 
 const { read, readField } = addon;
@@ -24,7 +24,6 @@ class RecordProjection {
   constructor(held, table, members, store, complete) {
     const positions = members.map((member) => member.position);
     this.held = held;
-    this.state = held.handle;
     this.handle = addon.project(held.handle, table, positions, false);
     unreachable.register(this, this.handle);
     this.store = store;
@@ -36,7 +35,7 @@ class RecordProjection {
 
   /** @param {unknown} key */
   get(key) {
-    return this.record(read(this.state, this.handle, this.store === undefined ? key : this.store(key)));
+    return this.record(read(this.handle, shareKey(this.store === undefined ? key : this.store(key))));
   }
 
   /** @param {unknown} sent the values of a tape with one record, or undefined if none was found */
@@ -56,7 +55,6 @@ class FieldProjection {
   constructor(held, table, path, store) {
     const [positions, last] = [path.map((member) => member.position), path[path.length - 1]];
     this.held = held;
-    this.state = held.handle;
     this.handle = addon.project(held.handle, table, positions, true);
     unreachable.register(this, this.handle);
     this.store = store;
@@ -66,7 +64,7 @@ class FieldProjection {
 
   /** @param {unknown} key */
   get(key) {
-    let stored = readField(this.state, this.handle, this.store === undefined ? key : this.store(key));
+    let stored = readField(this.handle, shareKey(this.store === undefined ? key : this.store(key)));
     if (this.decode !== undefined && stored !== undefined && stored !== null) stored = this.decode(new Tape(stored));
     return this.convert === undefined ? stored : this.convert(stored);
   }

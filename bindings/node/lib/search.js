@@ -96,7 +96,7 @@ class Search {
   }
 
   count() {
-    return addon.count(Table.projection(this.#table).state, this.#table.name, this.#terms);
+    return addon.count(Table.projection(this.#table).held.handle, this.#table.name, this.#terms);
   }
 
   /** @param {number} limit */
@@ -112,7 +112,7 @@ class Search {
   }
 
   #cursor() {
-    return addon.search(Table.projection(this.#table).state, this.#table.name, this.#terms);
+    return addon.search(Table.projection(this.#table).held.handle, this.#table.name, this.#terms);
   }
 
   /**

@@ -1,7 +1,7 @@
 "use strict";
 
 const { completerOf } = require("./absent.js");
-const { addon } = require("./addon.js");
+const { addon, shareKey } = require("./addon.js");
 const { keyForm } = require("./addresses.js");
 const { iterate } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
@@ -93,7 +93,7 @@ class Table {
   /** @param {unknown} key */
   has(key) {
     const { store } = this.#records;
-    return addon.has(this.#held.handle, this.#position, store === undefined ? key : store(key));
+    return addon.has(this.#held.handle, this.#position, shareKey(store === undefined ? key : store(key)));
   }
 
   /**

@@ -1,20 +1,22 @@
 //! Scans, searches and changes, whose records JavaScript takes in batches.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hollowcast::State;
 use hollowcast::internal::prelude::*;
+use hollowcast::state::Row;
 use napi::{Env, Unknown};
 
-use crate::Addon;
 use crate::changes::Changes;
 use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
 use crate::tape::Tape;
-use crate::terms::{self, Rows, Term};
 use crate::threads::drop_in_background;
 use crate::values::{argument, create, handle_of, unsigned};
+use crate::{Addon, terms};
+
+pub(crate) type Rows<'s> = Box<dyn Iterator<Item = Row<'s>> + 's>;
 
 self_cell::self_cell!(
     struct Cursor {
@@ -34,7 +36,7 @@ enum Open {
 /// A handle is never used again, so a cursor can be ended twice.
 #[derive(Default)]
 pub(crate) struct Cursors {
-    open: HashMap<usize, Open>,
+    open: BTreeMap<usize, Open>,
     last: usize,
 }
 
@@ -77,14 +79,15 @@ pub(crate) fn scan<'c>(
     addon.cursors.borrow_mut().insert(env, Open::Scan(cursor))
 }
 
-pub(crate) fn walk<'c>(
+/// Returns a cursor in the rows that `find` returns.
+pub(crate) fn open_search<'c>(
     addon: &Addon,
     env: &'c Env,
-    [state, term, is_reverse, _]: Arguments<'c>,
+    state: Unknown<'_>,
+    find: impl FnOnce(&State) -> Result<Rows<'_>>,
 ) -> Result<Unknown<'c>> {
-    let (term, state) = (Term::new(term)?, Arc::clone(addon.states.borrow().state(handle_of(state)?)?));
-    let is_reverse = argument(is_reverse)?;
-    let cursor = Cursor::try_new(state, |state| term.rows(state, is_reverse))?;
+    let state = Arc::clone(addon.states.borrow().state(handle_of(state)?)?);
+    let cursor = Cursor::try_new(state, |state| find(state))?;
     addon.cursors.borrow_mut().insert(env, Open::Search(cursor))
 }
 
@@ -93,12 +96,9 @@ pub(crate) fn search<'c>(
     env: &'c Env,
     [state, type_name, terms, _]: Arguments<'c>,
 ) -> Result<Unknown<'c>> {
-    let state = Arc::clone(addon.states.borrow().state(handle_of(state)?)?);
-    let cursor = Cursor::try_new(state, |state| {
-        let search = terms::search(state, &argument::<String>(type_name)?, terms)?;
-        Ok::<Rows<'_>, Failure>(Box::new(search.rows()?))
-    })?;
-    addon.cursors.borrow_mut().insert(env, Open::Search(cursor))
+    open_search(addon, env, state, |state| {
+        Ok(Box::new(terms::search(state, &argument::<String>(type_name)?, terms)?.rows()?))
+    })
 }
 
 pub(crate) fn count<'c>(

@@ -8,6 +8,7 @@ use napi::{Env, JsValue, Status, Unknown};
 use napi_derive::napi;
 
 use crate::failure::{Failure, Result};
+use crate::keys::SharedKey;
 use crate::mailbox::Doorbell;
 use crate::tape::{ArrayOf, Tapes};
 use crate::{Addon, FUNCTIONS};
@@ -30,9 +31,10 @@ fn connect(
     wake: Doorbell,
     error_of: ErrorOf,
     cells: Buffer,
+    key: Buffer,
     array_of: ArrayOf,
 ) -> napi::Result<Object<'_>> {
-    let connection = Rc::new((Addon::new(wake, Tapes::new(cells, array_of)), error_of));
+    let connection = Rc::new((Addon::new(wake, Tapes::new(cells, array_of), SharedKey(key)), error_of));
     let mut functions = Object::new(env)?;
     for &(name, function) in FUNCTIONS {
         let connection = Rc::downgrade(&connection);

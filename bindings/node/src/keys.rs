@@ -4,8 +4,9 @@ use hollowcast::Part;
 use hollowcast::internal::wire::KeyKind;
 use hollowcast::schema::{Logical, Schema, TypeIndex};
 use hollowcast::state::{IndexValue, IntervalIndex, KeyBytes, Table};
-use napi::bindgen_prelude::{Array, JsObjectValue};
+use napi::bindgen_prelude::{Array, Buffer, JsObjectValue};
 use napi::{Env, Unknown, ValueType};
+use smallvec::{SmallVec, smallvec};
 
 use crate::Addon;
 use crate::exports::Arguments;
@@ -15,31 +16,46 @@ use crate::values::{argument, as_a, as_integer, create, is_well_formed};
 /// More values than any index has fields. The library then explains what it expects.
 const TOO_MANY_VALUES: u32 = 100;
 
-/// Passes the bytes of a key to `look_up`. The key is one value, or an array with a value for each field.
+/// The array into which `shareKey` of `lib/addon.js` writes a short ASCII text, in the form of a stored key. Reading
+/// such a text through `napi` would make a lookup a tenth slower, because it measures and allocates each string.
+pub(crate) struct SharedKey(pub(crate) Buffer);
+
+impl SharedKey {
+    /// For any other key, the length does not fit into the array.
+    #[inline(always)]
+    fn get(&self) -> Option<&[u8]> {
+        self.0.get(..size_of::<u32>() + usize::from(*self.0.first()?))
+    }
+}
+
+/// Passes the bytes of a key to `look_up`. The key is one value, or an array with a value for each field, and has
+/// gone through `shareKey`.
 #[inline(always)]
 pub(crate) fn find<R>(
+    addon: &Addon,
     schema: &Schema,
     table: &Table,
     key: Unknown<'_>,
     look_up: impl FnOnce(&[u8]) -> Option<R>,
 ) -> Result<Option<R>> {
-    // The most common key needs no buffer.
-    if let [KeyKind::Int64] = table.keys().kinds()
-        && let Some(Ok(number)) = as_integer(key).map(i64::try_from)
+    let kinds = table.keys().kinds();
+    let (number, mut written);
+    // The most common keys need no buffer.
+    let bytes = if let ([KeyKind::Text], Some(shared)) = (kinds, addon.shared_key.get()) {
+        shared
+    } else if let [KeyKind::Int64] = kinds
+        && let Some(Ok(integer)) = as_integer(key).map(i64::try_from)
     {
-        return get(table, &number.to_le_bytes(), look_up);
-    }
-    let mut bytes = KeyBytes::default();
-    let is_possible = write_key(schema, table, key, &mut bytes)?;
-    get(table, if is_possible { bytes.as_ref() } else { &[] }, look_up)
-}
-
-/// A table has no rows of other parts, so only a miss needs the check.
-#[inline(always)]
-fn get<R>(table: &Table, key: &[u8], look_up: impl FnOnce(&[u8]) -> Option<R>) -> Result<Option<R>> {
-    let found = look_up(key);
+        number = integer.to_le_bytes();
+        &number[..]
+    } else {
+        written = KeyBytes::default();
+        if write_key(schema, table, key, &mut written)? { written.as_ref() } else { &[] }
+    };
+    let found = look_up(bytes);
+    // A table has no rows of other parts, so only a miss needs the check.
     if found.is_none() {
-        table.check_key(key).map_err(|foreign| Failure::new("FOREIGN_KEY", foreign))?;
+        table.check_key(bytes).map_err(|foreign| Failure::new("FOREIGN_KEY", foreign))?;
     }
     Ok(found)
 }
@@ -166,7 +182,9 @@ pub(crate) fn spell_address<'c>(
 }
 
 /// The values of a search in an index.
-pub(crate) struct Searched(Vec<Owned>);
+pub(crate) struct Searched(SmallVec<[Owned; 2]>);
+
+pub(crate) type Values<'v> = SmallVec<[IndexValue<'v>; 2]>;
 
 enum Owned {
     Plain(IndexValue<'static>),
@@ -177,20 +195,20 @@ enum Owned {
 impl Searched {
     /// Reads one value, or an array of values.
     pub(crate) fn new(key: Unknown<'_>) -> Result<Self> {
-        let Some(array) = as_a::<Array<'_>>(key) else { return Ok(Self(vec![Owned::new(key)?])) };
+        let Some(array) = as_a::<Array<'_>>(key) else { return Ok(Self(smallvec![Owned::new(key)?])) };
         let values = (0..array.len().min(TOO_MANY_VALUES)).map(|at| Owned::new(array.get_element(at)?));
         values.collect::<Result<_>>().map(Self)
     }
 
     /// Returns what an index of intervals takes: the values of the fields that must be equal, and the point.
-    pub(crate) fn point(&self, index: &IntervalIndex) -> Result<(Vec<IndexValue<'_>>, IndexValue<'_>)> {
+    pub(crate) fn point(&self, index: &IntervalIndex) -> Result<(Values<'_>, IndexValue<'_>)> {
         let (name, mut equal) = (index.definition().name(), self.values());
         let missing = || Failure::new("INVALID", format!("index {name}: expected a value, found none"));
         let point = equal.pop().ok_or_else(missing)?;
         Ok((equal, point))
     }
 
-    pub(crate) fn values(&self) -> Vec<IndexValue<'_>> {
+    pub(crate) fn values(&self) -> Values<'_> {
         let values = self.0.iter().map(|value| match value {
             Owned::Plain(value) => *value,
             Owned::Text(text) => IndexValue::Text(text),

@@ -13,6 +13,7 @@ mod cursors;
 mod description;
 mod exports;
 mod failure;
+mod indexes;
 mod keys;
 mod mailbox;
 mod metrics;
@@ -41,12 +42,13 @@ struct Addon {
     cursors: RefCell<cursors::Cursors>,
     projections: RefCell<projections::Projections>,
     tapes: tape::Tapes,
+    shared_key: keys::SharedKey,
     /// The consumers that wait for a garbage collection, the earliest first.
     shortages: RefCell<VecDeque<shortage::Wait>>,
 }
 
 impl Addon {
-    fn new(doorbell: Doorbell, tapes: tape::Tapes) -> Self {
+    fn new(doorbell: Doorbell, tapes: tape::Tapes, shared_key: keys::SharedKey) -> Self {
         let mailbox = Arc::new(Mailbox::new(doorbell));
         shortage::add_thread(&mailbox);
         hollowcast::internal::warnings::collect(shortage::wake_first_thread);
@@ -58,6 +60,7 @@ impl Addon {
             cursors: RefCell::default(),
             projections: RefCell::default(),
             tapes,
+            shared_key,
         }
     }
 }
@@ -84,11 +87,13 @@ const FUNCTIONS: &[(&str, Function)] = &[
     ("has", states::has),
     ("partOf", states::part_of),
     ("spellAddress", keys::spell_address),
-    ("first", states::first),
+    ("first", indexes::first),
     ("release", states::release),
     ("adjustMemory", states::adjust_memory),
     ("scan", cursors::scan),
-    ("walk", cursors::walk),
+    ("find", indexes::find),
+    ("startingWith", indexes::starting_with),
+    ("range", indexes::range),
     ("search", cursors::search),
     ("count", cursors::count),
     ("changes", cursors::changes),

@@ -21,6 +21,8 @@ use crate::values::{argument, buffer, create, handle_of, signed, unsigned};
 
 /// The compiled read of one table. It keeps neither the state nor any value in memory.
 pub(crate) struct Projection {
+    /// The handle of the state, which JavaScript holds for as long as the projection.
+    pub(crate) state: usize,
     /// The position of the table in its state.
     pub(crate) table: usize,
     pub(crate) wanted: Wanted,
@@ -96,8 +98,8 @@ pub(crate) fn project<'c>(
     env: &'c Env,
     [state, table, positions, is_path]: Arguments<'c>,
 ) -> Result<Unknown<'c>> {
-    let (states, table) = (addon.states.borrow(), handle_of(table)?);
-    let (state, compiled) = (states.state(handle_of(state)?)?, states.compiled(handle_of(state)?)?);
+    let (states, held, table) = (addon.states.borrow(), handle_of(state)?, handle_of(table)?);
+    let (state, compiled) = (states.state(held)?, states.compiled(held)?);
     let (schema, is_path) = (state.schema(), argument::<bool>(is_path)?);
     let mut parent = structure_of(state, state.tables()[table].name());
     let (mut fields, mut top_level) = (Vec::new(), Vec::new());
@@ -114,7 +116,8 @@ pub(crate) fn project<'c>(
     }
     let is_whole = !is_path && fields.len() == schema.structure(parent).fields.len();
     let wanted = if is_whole { Wanted::ALL } else { state.tables()[table].wanted(schema, top_level) };
-    let handle = addon.projections.borrow_mut().add(Projection { table, wanted, compiled, fields });
+    let handle =
+        addon.projections.borrow_mut().add(Projection { state: held, table, wanted, compiled, fields });
     unsigned(env, handle as u64)
 }
 

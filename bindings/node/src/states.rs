@@ -7,17 +7,15 @@ use hollowcast::State;
 use hollowcast::internal::prelude::*;
 use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::StructIndex;
-use hollowcast::state::IntervalIndex;
 use napi::{Env, Unknown};
 
 use crate::exports::Arguments;
 use crate::failure::{Failure, Result};
-use crate::keys::{self, Searched};
 use crate::projections::Projection;
 use crate::tape::CompiledSchema;
 use crate::threads::drop_in_background;
 use crate::values::{argument, create, handle_of, unsigned};
-use crate::{Addon, description};
+use crate::{Addon, description, keys};
 
 /// A handle is a position here. It is used again after JavaScript has released it.
 #[derive(Default)]
@@ -67,11 +65,6 @@ pub(crate) fn structure_of(state: &State, type_name: &str) -> StructIndex {
     state.schema().record_type(index).structure
 }
 
-/// Returns the index at a position if it is one of intervals. Their positions follow those of the others.
-fn intervals_at(state: &State, position: usize) -> Option<&IntervalIndex> {
-    state.interval_indexes().get(position.checked_sub(state.indexes().len())?)
-}
-
 pub(crate) fn name_fields<'c>(
     addon: &Addon,
     env: &'c Env,
@@ -98,13 +91,15 @@ pub(crate) fn read_field<'c>(addon: &Addon, env: &'c Env, arguments: Arguments<'
 fn look_up<'c>(
     addon: &Addon,
     env: &'c Env,
-    [state, projection, key, _]: Arguments<'c>,
+    [projection, key, ..]: Arguments<'c>,
     convert: impl FnOnce(&Projection, StructReader<'_>) -> Result<Unknown<'c>>,
 ) -> Result<Unknown<'c>> {
     let (states, projections) = (addon.states.borrow(), addon.projections.borrow());
-    let (state, projection) = (states.state(handle_of(state)?)?, projections.get(handle_of(projection)?)?);
+    let projection = projections.get(handle_of(projection)?)?;
+    let state = states.state(projection.state)?;
     let table = &state.tables()[projection.table];
     let found = keys::find(
+        addon,
         state.schema(),
         table,
         key,
@@ -122,7 +117,7 @@ pub(crate) fn has<'c>(
     let states = addon.states.borrow();
     let state = states.state(handle_of(state)?)?;
     let table = &state.tables()[handle_of(table)?];
-    create(env, keys::find(state.schema(), table, key, |bytes| table.get_bytes(bytes))?.is_some())
+    create(env, keys::find(addon, state.schema(), table, key, |bytes| table.get_bytes(bytes))?.is_some())
 }
 
 pub(crate) fn part_of<'c>(
@@ -135,25 +130,6 @@ pub(crate) fn part_of<'c>(
     let table = &state.tables()[handle_of(table)?];
     let part = keys::part_of(state.schema(), table, key, handle_of(count)? as u32)?;
     unsigned(env, part.index().into())
-}
-
-pub(crate) fn first<'c>(
-    addon: &Addon,
-    env: &'c Env,
-    [state, index, key, projection]: Arguments<'c>,
-) -> Result<Unknown<'c>> {
-    let (searched, states) = (Searched::new(key)?, addon.states.borrow());
-    let state = states.state(handle_of(state)?)?;
-    let (projections, position) = (addon.projections.borrow(), handle_of(index)?);
-    let found = if let Some(index) = intervals_at(state, position) {
-        let (equal, point) = searched.point(index)?;
-        index.get_for(&equal, point)
-    } else {
-        state.indexes()[position].get(&searched.values())
-    };
-    let Some(row) = found.map_err(Failure::of)? else { return create(env, ()) };
-    let projection = projections.get(handle_of(projection)?)?;
-    addon.tapes.send(env, |tape| projection.write_row(tape, row))
 }
 
 pub(crate) fn release<'c>(addon: &Addon, env: &'c Env, [state, ..]: Arguments<'c>) -> Result<Unknown<'c>> {

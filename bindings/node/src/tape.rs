@@ -343,7 +343,8 @@ impl<'c> Tape<'c> {
     }
 
     fn reserve_value(&mut self) -> Result<usize> {
-        self.values.push(create(self.env, ())?);
+        // Any value can keep the place, and one that exists needs no call.
+        self.values.push(self.values.last().map_or_else(|| create(self.env, ()), |last| Ok(*last))?);
         Ok(self.values.len() - 1)
     }
 

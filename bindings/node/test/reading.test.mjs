@@ -53,6 +53,19 @@ test("a text key is read whole, whatever its length", async (t) => {
   );
 });
 
+test("a lookup does not depend on the one before, or on the low bytes of a key", async (t) => {
+  // The low byte of Ł is that of A, and é is one byte in JavaScript but two in a stored key.
+  const records = ["A", "AB", "é", "Ł", "a".repeat(300)].map((id) => ({ id }));
+  const table = (await (await new Dataset(t).publish("Word", "id", records)).open()).state.table("Word");
+  for (const before of records) {
+    for (const { id } of records) {
+      assert.deepEqual([table.has(before.id), table.get(id), table.field("id").get(id)], [true, { id }, id]);
+    }
+    assert.deepEqual([table.get(before.id), table.has("ŁB"), table.has("")], [before, false, false]);
+    assert.throws(() => table.has(before.id) && table.get(65), TypeError);
+  }
+});
+
 test("logical types have their forms in records, fields, keys and indexes", async (t) => {
   const dataset = new Dataset(t);
   await dataset.declare(
