@@ -108,6 +108,13 @@ impl Properties {
                         SASL_SSL, or to PLAINTEXT or SASL_PLAINTEXT if they are only for a schema registry"
                 .to_owned());
         }
+        if !has_protocol && all.get("sasl.mechanism") == Some("PLAIN") && all.uses("sasl_plaintext") {
+            return Err(
+                "the password would be sent without TLS; set `security.protocol` to SASL_SSL, or to \
+                        SASL_PLAINTEXT if you trust the network"
+                    .to_owned(),
+            );
+        }
         Ok(all)
     }
 

@@ -21,8 +21,10 @@ fn a_url_has_brokers_and_a_topic() {
 #[test]
 fn a_login_selects_sasl_plain_and_replaces_that_of_the_environment() {
     let environment = [("KAFKA_USER", "eve"), ("KAFKA_PASSWORD", "other")];
-    let login = |url, environment| {
-        let settings = parse(url, environment).expect("a valid URL");
+    let login = |url: &str, environment| {
+        let refusal = parse(url, environment).err().expect(url).to_string();
+        assert!(refusal.contains("the password would be sent without TLS"), "{refusal}");
+        let settings = parse(&format!("{url}?security.protocol=sasl_plaintext"), environment).expect(url);
         ["sasl.username", "sasl.password", "sasl.mechanism", "security.protocol"]
             .map(|name| property(&settings, name).unwrap_or_default())
     };
@@ -31,7 +33,8 @@ fn a_login_selects_sasl_plain_and_replaces_that_of_the_environment() {
     assert_eq!(login("kafka://ann@a/b", &environment), plain("ann", "other"));
     assert_eq!(login("kafka://a/b", &environment), plain("eve", "other"));
     assert_eq!(login("kafka://ann@a", &[("KAFKA_PASSWORD", "p \r\n")]), plain("ann", "p "));
-    assert_eq!(login("kafka://a/b", &[("KAFKA_USER", "")]), [""; 4].map(str::to_owned));
+    let anonymous = parse("kafka://a/b", &[("KAFKA_USER", "")]).expect("a valid URL");
+    assert_eq!(["sasl.username", "security.protocol"].map(|name| property(&anonymous, name)), [None, None]);
 }
 
 #[test]
@@ -175,7 +178,11 @@ fn the_url_replaces_the_file_and_variables_only_complete_its_login() {
     for (content, query, expected) in [
         (jaas, "", ["SASL_SSL", "$app", "ä;\" username=b"]),
         (jaas, "sasl.password=url", ["SASL_SSL", "$app", "url"]),
-        ("\u{feff}sasl.username=app", "", ["sasl_plaintext", "app", "variable"]),
+        (
+            "\u{feff}sasl.username=app",
+            "security.protocol=sasl_plaintext",
+            ["sasl_plaintext", "app", "variable"],
+        ),
         ("security.protocol=SASL_SSL", "", ["SASL_SSL", "shared", "variable"]),
         ("", "", ["", "", "variable"]),
     ] {
