@@ -13,6 +13,7 @@ use super::login::Login;
 use super::options::{Host, Options};
 use super::parameters::Parameters;
 use super::session::{ServerError, Session};
+use super::tls::reworded;
 use super::{password, socket};
 
 /// The SQLSTATE of a login that `pg_hba.conf` does not allow.
@@ -162,7 +163,7 @@ impl Hosts {
         let failure = match tls.start(stream, &login.host.name, files).await {
             Ok((socket, channel)) => match login.run(Session::new(socket), Some(channel)).await {
                 // With TLS 1.3, the server refuses a client certificate only after the handshake.
-                Err(error) if is_rejected(&error) || error.is::<std::io::Error>() => error,
+                Err(error) if is_rejected(&error) || error.is::<std::io::Error>() => reworded(error),
                 ended => return ended,
             },
             Err(error) => error,

@@ -149,7 +149,8 @@ impl TlsOptions {
         let certificate = connection.peer_certificate().context("the server has sent no certificate")?;
         ensure!(
             self.mode != "verify-full" || names(&certificate, host),
-            "invalid peer certificate: it is not for the host {host}"
+            "invalid peer certificate: it is not for the host {host}; set host to a name in the certificate, and \
+             hostaddr if that name does not lead to the server"
         );
         ensure!(
             !self.is_direct || connection.selected_alpn_protocol() == Some(&PROTOCOLS[1..]),
@@ -288,7 +289,7 @@ fn end_point_hash(certificate: &X509Ref) -> Option<Vec<u8>> {
 fn explained(error: &openssl::ssl::Error, connection: &SslRef) -> anyhow::Error {
     let verdict = connection.verify_result();
     if verdict == X509VerifyResult::OK || connection.verify_mode() == SslVerifyMode::NONE {
-        return anyhow!("the TLS handshake fails: {error}");
+        return anyhow!("the TLS handshake fails: {}", reason(error));
     }
     let advice = match verdict.as_raw() {
         openssl_sys::X509_V_ERR_CERT_SIGNATURE_FAILURE
@@ -306,6 +307,25 @@ fn explained(error: &openssl::ssl::Error, connection: &SslRef) -> anyhow::Error 
         _ => "",
     };
     anyhow!("invalid peer certificate: {verdict}{advice}")
+}
+
+/// Words the error of a login, in case it comes from OpenSSL.
+pub(super) fn reworded(error: anyhow::Error) -> anyhow::Error {
+    let inner = error.downcast_ref::<std::io::Error>().and_then(|error| error.get_ref()?.downcast_ref());
+    inner.map(reason).map_or(error, anyhow::Error::msg)
+}
+
+/// Returns OpenSSL's reason without its codes. An alert comes from the server, so it concerns our own certificate.
+fn reason(error: &openssl::ssl::Error) -> String {
+    match error.ssl_error().and_then(|stack| stack.errors().first()?.reason()) {
+        Some(reason) if reason.contains("alert certificate") || reason.ends_with("alert unknown ca") => {
+            format!(
+                "the server refuses the client certificate ({reason}); sslcert needs a current one from an authority \
+             that the server trusts, followed by any intermediate authorities"
+            )
+        }
+        reason => reason.map_or_else(|| error.to_string(), str::to_owned),
+    }
 }
 
 fn is_missing(path: &Path) -> bool {

@@ -258,7 +258,12 @@ fn a_client_certificate_logs_in() {
         clients.both_connect("PGSSLCERT=client.crt; PGSSLKEY=client.key; URL")?;
         for (case, reason) in [
             ("PGSSLCERT=missing.crt; URL", "requires a valid client certificate"),
+            // With TLS 1.3, the server may reset the connection before its reason is read.
             ("URL&sslcert=forged.crt&sslkey=forged.key", "postgres://127.0.0.1"),
+            (
+                "URL&sslcert=forged.crt&sslkey=forged.key&ssl_max_protocol_version=TLSv1.2",
+                "refuses the client certificate",
+            ),
             ("URL&sslcert=client.crt&sslkey=forged.key", "does not belong"),
             ("URL&sslcert=client.crt&sslkey=open.key", "mode 0600"),
         ] {
