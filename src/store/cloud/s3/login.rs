@@ -23,7 +23,7 @@ use crate::store::login::LoginError;
 const RELOAD_PROCESS: Duration = Duration::from_secs(900);
 
 /// The settings with which a profile states its credentials. The first one that it has decides.
-const OF_PROFILE: [&str; 8] = [
+const OF_PROFILE: [&str; 9] = [
     "role_arn",
     "sso_account_id",
     "sso_role_name",
@@ -32,6 +32,7 @@ const OF_PROFILE: [&str; 8] = [
     "login_session",
     "credential_process",
     "credential_source",
+    "web_identity_token_file",
 ];
 
 /// Where credentials come from, unless options or variables have keys. Each source has the setting that states it.
@@ -115,8 +116,12 @@ impl Login for AwsLogin {
                 let current = Profile::read(self.named.as_ref()).ok().filter(is_same);
                 if first.origin.starts_with("aws_") {
                     let found = current.map(|profile| keys(|key| profile.get(key))).transpose()?.flatten();
-                    let missing =
-                        || LoginError::transient("its keys are missing; restore them, or restart".to_owned());
+                    let missing = || {
+                        LoginError::transient(
+                            "its keys are missing, or it has a role or SSO now; restore it, or restart"
+                                .to_owned(),
+                        )
+                    };
                     return Ok((
                         found.ok_or_else(missing)?.0,
                         Lifetime::Unknown { reload_after: RELOAD_FILE },
@@ -150,6 +155,8 @@ pub(super) fn keys(
     let lacks = |found: Setting, other: &str| {
         let other = if found.origin.starts_with("AWS_") {
             format!("AWS_{}", other.to_uppercase())
+        } else if found.origin.starts_with("aws_") {
+            format!("aws_{other}")
         } else {
             other.to_owned()
         };

@@ -42,9 +42,11 @@ impl Profile {
             })?;
         }
         match named.filter(|_| profile.sections.get_profile(profile.name()).is_none()) {
-            Some(named) => {
-                Err(profile.error(named, "does not exist; `aws configure list-profiles` shows those that do"))
-            }
+            Some(named) => Err(profile.error(
+                named,
+                "does not exist, or has other characters than A-Z, a-z, 0-9 and _-/.%@:+ in its name; \
+                 `aws configure list-profiles` shows the profiles",
+            )),
             None => Ok(profile),
         }
     }
@@ -124,8 +126,33 @@ fn contents(file: &Setting) -> Result<String, LoginError> {
     let in_home = file.value.strip_prefix("~/").and_then(|path| Some(std::env::home_dir()?.join(path)));
     let path = in_home.unwrap_or_else(|| file.value.clone().into());
     match std::fs::read(&path) {
-        Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+        Ok(bytes) => for_sdk(file, &String::from_utf8_lossy(&bytes)),
         Err(error) if error.kind() == ErrorKind::NotFound || !path.is_file() => Ok(String::new()),
         Err(error) => Err(file.error(&format!("cannot be read: {error}"))),
     }
+}
+
+/// Removes or refuses what would hide a setting from the SDK, and so lead to another identity. It skips a profile whose
+/// name has quotes, and appends any indented line to the value above it.
+fn for_sdk(file: &Setting, text: &str) -> Result<String, LoginError> {
+    let (mut kept, mut may_continue) = (String::new(), false);
+    for (line, number) in text.trim_start_matches('\u{feff}').lines().zip(1..) {
+        let bare = line.split(['#', ';']).next().unwrap_or_default().trim();
+        if line.starts_with('[') {
+            may_continue = false;
+            kept += &line.replace(['"', '\''], "");
+        } else if !bare.is_empty() {
+            if !line.starts_with([' ', '\t']) {
+                let has_empty_value = bare.split_once('=').is_some_and(|(_, value)| value.is_empty());
+                may_continue = has_empty_value || bare.starts_with("credential_process");
+            } else if !may_continue || bare.starts_with('[') {
+                return Err(
+                    file.error(&format!("is not valid in line {number}: remove the spaces at its start"))
+                );
+            }
+            kept += line;
+        }
+        kept.push('\n');
+    }
+    Ok(kept)
 }

@@ -32,6 +32,7 @@ use crate::store::cloud::login_client::{LoginClient, RequestError, causes};
 use crate::store::cloud::settings::Setting;
 use crate::store::failure::how_to_log_in;
 use crate::store::login::LoginError;
+use crate::tasks::catch;
 
 const NO_ANSWER: &str = "there are no credentials; set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; in a \
     container on EC2, raise the instance's hop limit to 2";
@@ -165,7 +166,11 @@ impl<'a> Sdk<'a> {
         &self,
         call: impl Future<Output = Result<T, E>>,
     ) -> Result<T, LoginError> {
-        call.with_subscriber(SILENT.clone()).await.map_err(|error| {
+        // The SDK panics if it signs a request for a role with such a key.
+        let ended = catch("login", call).with_subscriber(SILENT.clone()).await.map_err(|panic| {
+            LoginError::new(format!("{panic}; check that the access key of its source has no line break"))
+        })?;
+        ended.map_err(|error| {
             self.last_failure.load().as_deref().cloned().unwrap_or_else(|| LoginError::new(reason(&error)))
         })
     }
