@@ -31,6 +31,8 @@ type Index struct {
 	// names has the dotted name of each field.
 	names    []string
 	hasWords bool
+	// separators has the first and the last code point of each range that separates words.
+	separators []rune
 	// mayRepeat is false if there is only one way to each record: no field has words or leads through a list.
 	mayRepeat bool
 	// via has the reference indexes that lead back from the records in the runs to those that the index finds.

@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"unicode"
 )
 
 // Search finds the records of one version that match all of several conditions, each of which names an index of their
@@ -133,7 +132,7 @@ func (s Search[T]) Words(index, text string) Search[T] {
 		s.err = mistake(`the index %q has no words; declare it on a field such as "summary:words"`, index)
 		return s
 	}
-	words := strings.FieldsFunc(text, separatesWords)
+	words := strings.FieldsFunc(text, x.separatesWords)
 	s.terms = append(make([]term, 0, len(s.terms)+len(words)), s.terms...)
 	for at, word := range words {
 		wanted, _ := x.pattern(nil, []any{word}, x.isSorted && at == len(words)-1, &s.err)
@@ -142,9 +141,9 @@ func (s Search[T]) Words(index, text string) Search[T] {
 	return s
 }
 
-func separatesWords(letter rune) bool {
-	return letter <= unicode.MaxASCII && !unicode.IsLetter(letter) && !unicode.IsDigit(letter) ||
-		letter == 0xA0 || 0x2000 <= letter && letter <= 0x206F || 0x3000 <= letter && letter <= 0x303F
+func (x *Index) separatesWords(letter rune) bool {
+	at, isEnd := slices.BinarySearch(x.separators, letter)
+	return isEnd || at%2 == 1
 }
 
 // OrderBy returns the records in the ascending order of a sorted index, nulls first. It replaces an earlier order, with

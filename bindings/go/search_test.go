@@ -143,6 +143,7 @@ func (c catalogue) conditions() []condition {
 		words("word", "ÖLBILD\u3002x11", func(p pack) bool {
 			return slices.Contains(p.words(), "ölbild") && slices.Contains(p.words(), "x11")
 		}),
+		words("word", "¿«chess»🍕", func(p pack) bool { return slices.Contains(p.words(), "chess") }),
 		words("word", "ches", func(pack) bool { return false }),
 		words("needed", "Größe", func(p pack) bool {
 			return slices.ContainsFunc(referenced(c.packs, pointers(p.Depends)...), func(n pack) bool {

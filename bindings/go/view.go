@@ -170,6 +170,9 @@ func (v *viewReader) tableLine(line lines.Line) {
 		}
 		v.index.fields, v.index.names = append(v.index.fields, field), append(v.index.names, line.Text(1))
 		v.index.hasWords = line.Word(5) == "words"
+		for at := range line.From(6) {
+			v.index.separators = append(v.index.separators, rune(line.Number(6+at)))
+		}
 	case "run":
 		v.beginRun(line, line.From(4))
 	case "cells":

@@ -20,8 +20,8 @@ REFERENCES = {
     "Maintainer.favourite": "Package",
 }
 TAGS = ["game", "games", "lib", "role::program", "x11", "écran"]
-WORDS = ["chess", "Chess", "chest", "engine", "ENG", "élan", "ÉLAN", "x86", "tool", "将棋", "ΟΔΟΣ", "οδος"]
-SEPARATORS = [" ", ", ", "-", "_", "\u00a0", "\u2014", "\u3001"]
+WORDS = ["chess", "Chess", "chest", "engine", "ENG", "élan", "ÉLAN", "x86", "tool", "佐々木", "ΟΔΟΣ", "οδος"]
+SEPARATORS = [" ", ", ", "-", "_", "\u00a0", "\u2014", "\u3001", "» ¿", "\uff0c", "🍕"]
 NAMES = ["Ada", "ada", "Adam", "Lin", "Émile", "émile"]
 
 

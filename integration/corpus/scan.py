@@ -1,6 +1,6 @@
 """The right answers for references.py. It reads every record, and follows references only forwards."""
 
-import re
+import unicodedata
 from collections.abc import Iterator
 from functools import cache
 from itertools import product
@@ -8,8 +8,6 @@ from typing import Any, NamedTuple
 
 from catalogue import INDEXES, Index, Version, key_of
 from trial import Record
-
-SEPARATORS = re.compile("[\x00-/:-@[-`{-\x7f\u00a0\u2000-\u206f\u3000-\u303f]")
 
 Key = tuple[Any, ...]
 """The values for some leading fields of an index."""
@@ -26,7 +24,8 @@ class Step(NamedTuple):
 
 
 def words_in(text: str) -> list[str]:
-    return [word for word in SEPARATORS.split(text) if word]
+    """A word consists of letters, marks and numbers."""
+    return "".join(letter if unicodedata.category(letter)[0] in "LMN" else " " for letter in text).split()
 
 
 def values_at(value: Any, path: list[str]) -> list[Any]:

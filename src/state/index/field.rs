@@ -6,6 +6,7 @@ use super::IndexValue;
 use super::error::Problem;
 use super::fold::{UNICODE_VERSION, fold};
 use super::key::encode;
+use super::words::SEPARATORS;
 use crate::schema::legs::{Legs, WORDS};
 use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type, address};
@@ -95,7 +96,7 @@ impl IndexField {
             }
             self.has_words = true;
             self.name += WORDS;
-            self.layout += " words";
+            self.layout += &format!(" words {SEPARATORS:?}");
         }
         Ok(self)
     }

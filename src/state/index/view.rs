@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::fold::{PAIRS, UNICODE_VERSION};
 use super::plan::Plan;
 use super::run::Run;
+use super::words::SEPARATORS;
 use super::{Index, IndexField, IntervalIndex};
 use crate::cache::CacheError;
 use crate::identifiers::ContentHash;
@@ -84,7 +85,9 @@ impl Index {
     fn field_lines(&self, field: &IndexField) -> String {
         let (value_type, label) = (type_word(&self.plan.schema, field.value_type()), field.label.as_ref());
         let folded = if field.is_folded { " folded" } else { "" };
-        let words = if field.has_words { " words" } else { "" };
+        let separators = SEPARATORS.iter().map(|point| format!(" {point}"));
+        let words =
+            if field.has_words { format!(" words{}", separators.collect::<String>()) } else { String::new() };
         let mut lines =
             format!("on {} {value_type} {}{folded}{words}\n", word(field.name()), label_word(label));
         if label.is_some_and(Logical::is_decimal) {

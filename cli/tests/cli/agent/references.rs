@@ -6,7 +6,7 @@ use crate::support::Sandbox;
 const PERSON: &str = "table Person Person id\nstruct Person\nfield id Int64 required\nfield name Text optional\n\
     field note Text optional\nfield boss Int64 optional - - Person\n";
 
-/// Returns the lines of the first view that describe its indexes. Of a run, only the first word is kept.
+/// Returns the lines of the first view that describe its indexes. The details of runs and separators are left out.
 fn index_lines(options: &str) -> Vec<String> {
     let sandbox = Sandbox::new();
     let (records, lines) =
@@ -18,6 +18,9 @@ fn index_lines(options: &str) -> Vec<String> {
     let kept = view.lines.iter().filter_map(|line| match line.split(' ').collect::<Vec<_>>()[..] {
         ["tracks", name, _, ref numbers @ ..] => Some([&["tracks", name], numbers].concat().join(" ")),
         [verb @ ("run" | "folding"), ..] => Some(verb.to_owned()),
+        ["on", name, "Text", "-", "folded", "words", "0", "47", "58", "64", ..] => {
+            Some(format!("on {name} Text - folded words"))
+        }
         ["needs" | "index" | "on" | "via", ..] => Some(line.clone()),
         _ => None,
     });

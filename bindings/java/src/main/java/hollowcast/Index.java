@@ -41,8 +41,13 @@ public final class Index {
     /** See {@link #fields()}. Threads may race for it, since the list is immutable. */
     private List<Slot> fields;
 
-    /** An indexed field, with its name for errors. {@code folding} is null unless letter case is ignored. */
-    record Column(String name, ValueType type, String label, IntBuffer folding, boolean hasWords,
+    /**
+     * An indexed field, with its name for errors.
+     *
+     * @param folding null unless letter case is ignored
+     * @param separators the first and the last code point of each range that separates words; empty without words
+     */
+    record Column(String name, ValueType type, String label, IntBuffer folding, int[] separators,
             Converters converters) {
         Object stored(Object value) {
             return KeyValues.stored(value, name, type, converters);
@@ -161,7 +166,16 @@ public final class Index {
     }
 
     boolean hasWords() {
-        return columns.get(0).hasWords;
+        return columns.get(0).separators.length > 0;
+    }
+
+    List<String> wordsOf(String text) {
+        var spaced = new StringBuilder(text.length());
+        text.codePoints().forEach(letter -> {
+            int at = Arrays.binarySearch(columns.get(0).separators, letter);
+            spaced.appendCodePoint(at >= 0 || ~at % 2 == 1 ? ' ' : letter);
+        });
+        return Arrays.stream(spaced.toString().split(" ")).filter(word -> !word.isEmpty()).toList();
     }
 
     /** Tells whether each record has exactly one key, which consists of its own fields. */

@@ -5,7 +5,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 /**
  * Finds the records that meet conditions on several indexes, each record once. Without a condition, it finds all.
@@ -25,9 +24,6 @@ import java.util.regex.Pattern;
  * @param <T> the class of the records
  */
 public final class Search<T> implements Results<T> {
-    private static final Pattern SEPARATORS =
-            Pattern.compile("[\\x00-/:-@\\[-`{-\\x7F\\xA0\\x{2000}-\\x{206F}\\x{3000}-\\x{303F}]+");
-
     private final State state;
     private final Query query;
     private final Supplier<? extends Function<Struct, T>> readers;
@@ -81,13 +77,11 @@ public final class Search<T> implements Results<T> {
         if (!searched.hasWords()) {
             throw new IllegalArgumentException("the index " + index + " has no words; declare it on \"FIELD:words\"");
         }
-        String[] words = SEPARATORS.split(text);
+        List<String> words = searched.wordsOf(text);
         Search<T> search = this;
-        for (int at = 0; at < words.length; at++) {
-            if (!words[at].isEmpty()) {
-                boolean isPrefix = searched.isSorted && at == words.length - 1;
-                search = isPrefix ? search.startingWith(index, words[at]) : search.equal(index, words[at]);
-            }
+        for (int at = 0; at < words.size(); at++) {
+            boolean isPrefix = searched.isSorted && at == words.size() - 1;
+            search = isPrefix ? search.startingWith(index, words.get(at)) : search.equal(index, words.get(at));
         }
         return search;
     }

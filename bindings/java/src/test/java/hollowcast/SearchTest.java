@@ -177,6 +177,7 @@ class SearchTest extends Fixture {
                 });
         assertEquals(List.of(), ids(state.search("Note").words("hashed", "chess eng")));
         assertEquals(List.of(2), ids(state.search("Note").words("hashed", "english`Chess")));
+        assertEquals(List.of(2), ids(state.search("Note").words("hashed", "¿english🍕«Chess»")));
         rejects("give no order", () -> state.search("Note").orderBy("sorted"));
     }
 
