@@ -1,7 +1,6 @@
 package hollowcast
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -103,13 +102,9 @@ func (v *viewReader) finishIndex(index declaredIndex) {
 	if v.state.indexes[index.name] != nil {
 		owner.indexes[index.name] = index.Index
 	}
-	for at, name := range index.names {
+	for _, name := range index.names {
 		stored, isInList := owner.layout.typeOf(name, v.state.tables)
 		index.mayRepeat = index.mayRepeat || stored == nil || isInList || index.hasWords
-		// The line `on` has no unit, since that does not change the order. A search by a time.Duration needs it.
-		if stored != nil && durationUnits[stored.label] != 0 {
-			index.fields[at].label = cmp.Or(index.fields[at].label, stored.label)
-		}
 	}
 }
 

@@ -159,7 +159,7 @@ def writer(hint: Hint, stored: Stored) -> Convert:
         case "decimal":
             return functools.partial(_write_decimal_as, int if stored.is_integer else float)
         case "duration":
-            return functools.partial(_write_duration, stored.arguments[0])
+            return functools.partial(write_duration, stored.arguments[0])
         case "date" | "timestamp" | "time":
             return lambda value: checked(hint.type, value).isoformat()
         case "json":
@@ -208,7 +208,7 @@ def _write_decimal_as(number_type: Convert, value: Any) -> Any:
     return number
 
 
-def _write_duration(unit: str, value: Any) -> int:
+def write_duration(unit: str, value: Any) -> int:
     microseconds: int = checked(timedelta, value) // timedelta(microseconds=1)
     # A Timedelta of pandas also has nanoseconds.
     count, rest = divmod(1000 * microseconds + getattr(value, "nanoseconds", 0), _NANOSECONDS[unit])

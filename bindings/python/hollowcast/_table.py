@@ -2,7 +2,7 @@
 
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from datetime import date, time
+from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, Protocol, TypeAlias, TypeVar, overload
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     import typing_extensions
 
 Key: TypeAlias = str | int | bytes | Address | tuple[str | int | bytes | Address, ...]
-GivenField: TypeAlias = str | int | bytes | Address | date | time | UUID | Decimal | Enum
+GivenField: TypeAlias = str | int | bytes | Address | date | time | timedelta | UUID | Decimal | Enum
 
 
 class _Dataclass(Protocol):

@@ -11,6 +11,8 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from typing import Any, TypeAlias
 from uuid import UUID
 
+from ._scalars import write_duration
+
 Address: TypeAlias = IPv4Address | IPv6Address | IPv4Network | IPv6Network
 TypedValues: TypeAlias = dict[tuple[str, ...], str]
 """The types that `columns` would give to such values, by their paths in a record."""
@@ -94,7 +96,9 @@ def key_field(value: Any, stored: str, label: str) -> object:
     if isinstance(value, Enum):
         value = value.value if stored.startswith(("Int", "UInt")) else enum_text(value)
     text, kind = spelled(value) or ("", "")
-    label = label.partition("(")[0]
+    label, _, arguments = label.removesuffix(")").partition("(")
+    if label == "duration" and isinstance(value, datetime.timedelta):
+        return write_duration(arguments, value)
     if stored == "Data":
         return value.bytes if kind == "uuid" else bytes(value) if kind == "Data" else value
     if stored == "Text":

@@ -133,6 +133,17 @@ def test_nanoseconds_are_cut_off(publish_json):
     assert found.at == datetime(2026, 3, 4, 0, 0, 0, 123456, timezone.utc)
 
 
+def test_a_timedelta_is_a_key_a_bound_and_a_cursor(publish_json):
+    publish_json({"wait": 90}, "--column=wait=duration(s)")
+    index = hollowcast.IndexDefinition("wait", "Item", ["wait", "id"], kind="sorted")
+    ordered = hollowcast.open("items", indexes=[index]).search("Item").order_by("wait")
+    wait = timedelta(minutes=1.5)
+    assert ordered.equal("wait", wait).find() == ordered.after((wait, 0)).find() == [{"id": 1, "wait": 90}]
+    assert ordered.range("wait", None, wait).find() == ordered.after((wait, 1)).find() == []
+    with pytest.raises(ValueError, match=r"finer than the stored duration\(s\)"):
+        ordered.equal("wait", timedelta(seconds=0.5)).count()
+
+
 def test_each_read_returns_objects():
     items = [Item(1, 1.5), Item(2, 2.5)]
     hollowcast.publish("items", items, key="id")

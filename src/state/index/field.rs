@@ -9,7 +9,7 @@ use super::key::encode;
 use super::words::SEPARATORS;
 use crate::schema::legs::{Legs, WORDS};
 use crate::schema::unfilled_defaults::SchemaDefaults;
-use crate::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type, address};
+use crate::schema::{Field, FieldKind, Logical, Schema, StructIndex, TimeUnit, Type, address};
 use crate::wire::KeyBytes;
 
 /// A field of an [`Index`](super::Index).
@@ -21,6 +21,8 @@ pub struct IndexField {
     pub(super) value_type: Type,
     /// The logical type of a text.
     pub(super) label: Option<Logical>,
+    /// The unit of a duration. It does not change the keys, but readers convert the searched values to it.
+    pub(super) unit: Option<TimeUnit>,
     /// Whether letter case is ignored. Such a field has no label.
     pub(super) is_folded: bool,
     /// Whether each word of a text is a key. Such a field is folded.
@@ -52,6 +54,7 @@ impl IndexField {
             column: String::new(),
             value_type: Type::Struct(structure),
             label: None,
+            unit: None,
             is_folded: false,
             has_words: false,
             is_behind_list: false,
@@ -121,6 +124,7 @@ impl IndexField {
         }
         let label = schema.logical(schema.structure(parent), field);
         self.label = label.filter(|_| self.value_type == Type::Text).cloned();
+        self.unit = if let Some(Logical::Duration(unit)) = label { Some(*unit) } else { None };
         self.layout.extend(self.label.iter().map(|label| format!(" {label}")));
         field
     }

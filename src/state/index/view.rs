@@ -83,7 +83,9 @@ impl Index {
     }
 
     fn field_lines(&self, field: &IndexField) -> String {
-        let (value_type, label) = (type_word(&self.plan.schema, field.value_type()), field.label.as_ref());
+        let duration = field.unit.map(Logical::Duration);
+        let value_type = type_word(&self.plan.schema, field.value_type());
+        let label = field.label.as_ref().or(duration.as_ref());
         let folded = if field.is_folded { " folded" } else { "" };
         let separators = SEPARATORS.iter().map(|point| format!(" {point}"));
         let words =

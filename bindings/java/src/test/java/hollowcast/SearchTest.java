@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -159,6 +160,19 @@ class SearchTest extends Fixture {
             assertEquals(List.of(3, 2, 1, 0),
                     ids(state.search("Event").anyOf("all", List.of(true, false)).orderBy(index)), index);
         }
+    }
+
+    @Test
+    void aDurationIsAKeyABoundAndACursor() {
+        record Trip(int id, Duration length) { }
+        Duration hour = Duration.ofHours(1);
+        List<Trip> trips = List.of(new Trip(3, Duration.ofMillis(-1)), new Trip(1, hour), new Trip(2, hour));
+        State state = dataset.publish(Trip.class, "id", trips).open(builder -> builder
+                .sortedIndex("sorted", "Trip", "length", "id").hashIndex("hashed", "Trip", "length")).state();
+        Search<Struct> ordered = state.search("Trip").orderBy("sorted");
+        assertEquals(List.of(1, 2), ids(ordered.equal("hashed", hour)));
+        assertEquals(List.of(3), ids(ordered.range("sorted", null, Duration.ZERO)));
+        assertEquals(List.of(2), ids(ordered.after(hour, 1)));
     }
 
     @Test
