@@ -6,7 +6,7 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 use hollowcast::State;
 use hollowcast::dynamic::KeyValue;
 use hollowcast::internal::state::DeclaredIndex;
-use hollowcast::schema::{Logical, Schema};
+use hollowcast::schema::{Logical, Schema, TimeUnit};
 use hollowcast::state::{Index, IndexError, IndexField, IndexValue, IntervalIndex, Row};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
@@ -124,6 +124,42 @@ impl<'s> Declared<'s> {
             key::convert(value, schema, field.value_type(), label)?;
         }
         Ok(values)
+    }
+
+    /// Refuses a cursor whose date or time may differ from the stored one, since pages would repeat or skip records.
+    pub(crate) fn check_cursor(
+        self,
+        schema: &Schema,
+        given: &Bound<'_, PyAny>,
+        stored: Key<'_>,
+    ) -> Result<()> {
+        let Self::Keys(index) = self else { return Ok(()) };
+        for (at, (value, field)) in key::fields(given).iter().zip(index.fields()).enumerate() {
+            if value.get_type().module()? != "datetime" {
+                continue;
+            }
+            let has =
+                |word| matches!(index.get(&[&stored[..at], &[IndexValue::Text(word)]].concat()), Ok(Some(_)));
+            let lacked = match (label_at(schema, self.type_name(), field.name()), stored[at]) {
+                (
+                    Some(Logical::Timestamp { unit, .. } | Logical::Time(unit) | Logical::Duration(unit)),
+                    _,
+                ) if *unit == TimeUnit::Nanosecond => "nanoseconds",
+                (_, IndexValue::Text(text))
+                    if text.starts_with("9999-12-31") && has("infinity")
+                        || text.starts_with("0001-01-01") && has("-infinity") =>
+                {
+                    "infinity"
+                }
+                _ => continue,
+            };
+            return Err(Failure::invalid(format!(
+                "after: the field {} has {lacked}, which {value:?} cannot hold; annotate the field with `Any`, or read \
+                 the records as dicts, and pass that value",
+                field.name()
+            )));
+        }
+        Ok(())
     }
 
     fn fields(self) -> &'s [IndexField] {

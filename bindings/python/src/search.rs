@@ -32,7 +32,10 @@ impl Term<'_> {
             ("words", [[IndexValue::Text(text)]]) => search.words(name, text),
             ("order_by", []) => search.order_by(name),
             ("reversed", []) => search.reversed(),
-            ("after", &[key]) => search.after(key),
+            ("after", &[key]) => {
+                index.check_cursor(state.schema(), &self.2[0], key)?;
+                search.after(key)
+            }
             (method, _) => return Err(Failure::invalid(format!("{method}: the arguments do not fit"))),
         }?)
     }

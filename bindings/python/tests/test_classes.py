@@ -144,6 +144,31 @@ def test_a_timedelta_is_a_key_a_bound_and_a_cursor(publish_json):
         ordered.equal("wait", timedelta(seconds=0.5)).count()
 
 
+@pytest.mark.parametrize(
+    ("label", "stored", "annotation", "lacked"),
+    [
+        ("timestamp(ns,utc)", "2026-03-04T00:00:00.000000001Z", datetime, "nanoseconds"),
+        ("time(ns)", "00:00:00.000000001", time, "nanoseconds"),
+        ("duration(ns)", 1, timedelta, "nanoseconds"),
+        ("timestamp(us)", "infinity", datetime, "infinity"),
+        ("date", "-infinity", date, "infinity"),
+        ("date", "9999-12-31", date, None),
+        ("timestamp(us,utc)", "2026-03-04T00:00:00.000001Z", datetime, None),
+    ],
+)
+def test_a_cursor_is_exact_or_refused(publish_json, label, stored, annotation, lacked):
+    publish_json({"at": stored}, f"--column=at={label}")
+    index = hollowcast.IndexDefinition("at", "Item", ["at", "id"], kind="sorted")
+    ordered = hollowcast.open("items", indexes=[index]).search("Item").order_by("at")
+    for read_as in (Any, annotation):
+        [last] = ordered.select(dataclass_of(at=read_as)).find()
+        if lacked and read_as is annotation:
+            with pytest.raises(InvalidError, match=f"the field at has {lacked}.*`Any`"):
+                ordered.after((last.at, 1)).find()
+        else:
+            assert [len(ordered.after((last.at, key)).find()) for key in (0, 1)] == [1, 0]
+
+
 def test_each_read_returns_objects():
     items = [Item(1, 1.5), Item(2, 2.5)]
     hollowcast.publish("items", items, key="id")
