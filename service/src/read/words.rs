@@ -1,6 +1,7 @@
 //! Words that people search for.
 
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
+use hollowcast::internal::state::fold_case;
 use hollowcast::internal::wire::{MAX_NESTING, StructReader};
 use hollowcast::schema::{Schema, StructIndex, Type};
 
@@ -13,7 +14,7 @@ const MOST: usize = 32;
 pub(super) struct Words(Vec<Word>);
 
 struct Word {
-    /// In lower case.
+    /// With its letter case folded, as in an index.
     text: String,
     /// The first byte in lower and upper case, if the word is ASCII.
     first: Option<[u8; 2]>,
@@ -54,13 +55,13 @@ impl Words {
 
 impl Word {
     fn new(word: &str) -> Self {
-        let text = word.to_lowercase();
+        let text = fold_case(word).into_owned();
         let first = text.as_bytes()[0];
         Self { first: text.is_ascii().then_some([first, first.to_ascii_uppercase()]), text }
     }
 
     fn is_in(&self, text: &str) -> bool {
-        let Some([lower, upper]) = self.first else { return text.to_lowercase().contains(&self.text) };
+        let Some([lower, upper]) = self.first else { return fold_case(text).contains(&self.text) };
         let (text, word) = (text.as_bytes(), self.text.as_bytes());
         let Some(last) = text.len().checked_sub(word.len()) else { return false };
         let mut starts = memchr::memchr2_iter(lower, upper, &text[..=last]);
@@ -102,9 +103,13 @@ mod tests {
     #[test]
     fn words_are_found_in_upper_and_lower_case() {
         let is_in = |word: &str, text: &str| Word::new(word).is_in(text);
-        for (word, text) in
-            [("main", "Frankfurt am Main"), ("FRANK", "frankfurt"), ("ü", "ZÜRICH"), ("k", "k")]
-        {
+        for (word, text) in [
+            ("main", "Frankfurt am Main"),
+            ("FRANK", "frankfurt"),
+            ("ü", "ZÜRICH"),
+            ("k", "k"),
+            ("ΟΔΟΣ", "ΟΔΟΣΤΡΩΜΑ"),
+        ] {
             assert!(is_in(word, text), "{word} in {text}");
         }
         for (word, text) in [("mainz", "Frankfurt am Main"), ("a", ""), ("zurich", "Zürich"), ("ab", "a b")]
