@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use hollowcast::state::IndexDefinition;
 use hollowcast::{Record, Result};
 
 use crate::{Fixture, Item, assert_refused};
@@ -23,6 +24,20 @@ struct Indexed<T> {
 
 async fn of_json(lines: &str) -> Fixture {
     Fixture::of_file(".jsonl", lines, &[]).await
+}
+
+#[tokio::test]
+async fn a_search_returns_structs_and_the_errors_of_reading_them() -> Result<()> {
+    let fixture = Fixture::of_csv("id,value\n1,30\n2,10\n3,20\n4,300\n", &[]).await;
+    let by_value = IndexDefinition::sorted("value", "Item", ["value", "id"]);
+    let state = fixture.consumer().index(by_value).start().await?.state();
+    let search = state.search_for::<Item<u8>>()?.order_by("value")?.after((10_u32, 2_u32))?;
+    let mut found = search.rows()?;
+    let page = found.by_ref().take(2).collect::<Result<Vec<_>>>()?;
+    assert_eq!(page, [Item { id: 3, value: 20 }, Item { id: 1, value: 30 }]);
+    assert_refused(found.next().expect("the last record is too large"), &["Item.value", "300"]);
+    assert_refused(state.search_for::<Item<bool>>(), &["Item.value"]);
+    Ok(())
 }
 
 #[tokio::test]

@@ -59,12 +59,16 @@ async fn generated_code_reads_a_part_through_its_own_handle_semantics_37() {
     let cycle =
         producer.cycle(|writer| (0..20).try_for_each(|id| writer.add::<item::Owned>(|mut to| to.set_id(id))));
     published(cycle.await);
-    let consumer = fixture.quiet_consumer().part(1, 2, ["Item"]).start().await.unwrap();
+    let by_id = IndexDefinition::sorted("id", "Item", ["id"]);
+    let consumer = fixture.quiet_consumer().part(1, 2, ["Item"]).index(by_id).start().await.unwrap();
     refused(consumer.table::<item::Owned, u32>(), "only partition 1/2 of type Item");
     let (items, state) = (consumer.part::<item::Owned, u32>().unwrap(), consumer.read());
     let own: BTreeSet<u32> = (0..20).filter(|id| index_of(&state, *id, 2) == 1).collect();
     assert_eq!(items.iter_held(&state).map(item::Reader::get_id).collect::<BTreeSet<_>>(), own);
     assert_eq!(items.len_held(&state), own.len() as u64);
+    let search = items.search_held(&state).unwrap().range("id", 5_u32..).unwrap().order_by("id").unwrap();
+    let found: Vec<_> = search.rows().unwrap().map(item::Reader::get_id).collect();
+    assert_eq!(found, own.range(5..).copied().collect::<Vec<_>>());
     items.check(&state).unwrap();
     for id in 0..40 {
         match items.get(&state, id).map(|found| found.map(item::Reader::get_id)) {
