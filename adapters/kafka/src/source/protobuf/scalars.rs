@@ -6,7 +6,7 @@ use std::io::Write as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hollowcast_records::ingest::Fault;
-use prost_reflect::{EnumDescriptor, Kind as ValueType, MapKey, Value};
+use prost_reflect::{EnumDescriptor, Kind as ValueType, Value};
 
 use super::super::message::{push_float, push_text};
 use super::kinds::timestamp;
@@ -52,18 +52,13 @@ fn check_width(declared: &ValueType, value: &Value) -> Result<(), Fault> {
 }
 
 /// Returns the key of a map entry as text.
-pub(super) fn map_key(declared: &ValueType, key: &MapKey) -> Result<String, Fault> {
-    if key.as_str().is_none() {
-        check_width(declared, &key.clone().into())?;
+pub(super) fn map_key(declared: &ValueType, key: &Value) -> Result<String, Fault> {
+    if let Some(text) = key.as_str() {
+        return Ok(text.to_owned());
     }
-    Ok(match key {
-        MapKey::Bool(truth) => truth.to_string(),
-        MapKey::I32(number) => number.to_string(),
-        MapKey::I64(number) => number.to_string(),
-        MapKey::U32(number) => number.to_string(),
-        MapKey::U64(number) => number.to_string(),
-        MapKey::String(text) => text.clone(),
-    })
+    let mut json = Vec::new();
+    push_scalar(declared, key, &mut json)?;
+    Ok(String::from_utf8(json).expect("JSON is text"))
 }
 
 /// Returns the first name of a number, or its digits if it has no name.

@@ -105,6 +105,31 @@ fn malformed_messages_are_refused() {
     }
 }
 
+/// The library took the value of a varint for the length of an entry, so a number became an entry of the map.
+#[test]
+fn the_entries_of_a_map_are_checked_like_other_messages() {
+    let parts = [field("key", 1, (OPTIONAL, INT32), ""), field("value", 2, (OPTIONAL, STRING), "")];
+    let entry = message("Entry", &[parts.concat(), delimited(7, integer(7, 1))]);
+    let types = Types::read(&set("", &[message("M", &[field("a", 1, (REPEATED, MESSAGE), "Entry")]), entry]))
+        .unwrap();
+    let root = settings::root(&types, types.pool.get_message_by_name("M").unwrap()).unwrap();
+    let decode = |bytes: &[u8]| {
+        let (transcoder, _) = transcode(&root, bytes, 100)?;
+        let unknown: Vec<_> = transcoder.unknown.iter().map(|field| field.number).collect();
+        Ok((String::from_utf8(transcoder.json).unwrap(), unknown))
+    };
+    assert_refused(decode(&integer(1, 0)), "invalid wire type: Varint");
+    assert_refused(decode(b"\x0d\x00\x10\x80\x01"), "invalid wire type: ThirtyTwoBit");
+    assert_refused(decode(&delimited(1, integer(1, 1 << 32))), "an integer of 32 bits");
+
+    // The last entry of a key counts, and an absent part has its default.
+    let entries =
+        [[integer(1, 7), delimited(2, "old")], [integer(1, 7), integer(3, 1)], [vec![], delimited(2, "x")]];
+    let (json, unknown) = decode(&entries.map(|parts| delimited(1, parts.concat())).concat()).unwrap();
+    assert_eq!(json, r#"{"a":[{"key":"0","value":"x"},{"key":"7","value":""}]}"#);
+    assert_eq!(unknown, [3]);
+}
+
 #[test]
 fn an_error_quotes_no_value() {
     let error = decode(&varint(4_111_111_111_111_111)).unwrap_err();

@@ -2,10 +2,12 @@
 //!
 //! The JSON has a limit of its own, because two bytes can stand for a message with thousands of defaults.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use hollowcast_records::ingest::Fault;
-use prost_reflect::{DynamicMessage, FieldDescriptor, Kind as ValueType, MapKey, MessageDescriptor, Value};
+use prost_reflect::{
+    DynamicMessage, FieldDescriptor, Kind as ValueType, MessageDescriptor, ReflectMessage as _, Value,
+};
 
 use super::super::conversion::Storage;
 use super::super::message::{push_comma, push_name, push_text};
@@ -47,9 +49,7 @@ impl<'r> Transcoder<'r> {
         }
         let storage = if is_json(declared) || self.path.contains(declared) { Storage::Json } else { storage };
         self.path.push(declared.clone());
-        for field in message.unknown_fields() {
-            UnknownField::note(declared.full_name(), field.number(), &mut self.unknown);
-        }
+        self.note_unknown_fields(message);
         let integer = |number| {
             let value = message.get_field_by_number(number).and_then(|value| value.as_i64());
             value.expect("the fields of well-known types were checked")
@@ -95,7 +95,7 @@ impl<'r> Transcoder<'r> {
             return Ok(());
         }
         match &*message.get_field_by_number(field.number()).expect("the message has this type") {
-            Value::Map(entries) => self.map(field, entries, storage),
+            Value::List(entries) if field.is_map() => self.map(field, entries, storage),
             value => self.value(&field.kind(), value, storage),
         }
     }
@@ -119,15 +119,15 @@ impl<'r> Transcoder<'r> {
     }
 
     /// Sorts the keys, because writers put them in any order, and equal maps must give equal records.
-    fn map(
-        &mut self,
-        field: &FieldDescriptor,
-        entries: &HashMap<MapKey, Value>,
-        storage: Storage,
-    ) -> Result<(), Fault> {
+    fn map(&mut self, field: &FieldDescriptor, entries: &[Value], storage: Storage) -> Result<(), Fault> {
         let (key_field, value_field) = map_entry(field).expect("the field is a map");
-        let sorted = entries.iter().map(|(key, value)| Ok((map_key(&key_field.kind(), key)?, value)));
-        let sorted = sorted.collect::<Result<BTreeMap<_, _>, Fault>>()?;
+        let mut sorted = BTreeMap::new();
+        for entry in entries.iter().filter_map(Value::as_message) {
+            self.note_unknown_fields(entry);
+            let part =
+                |number| entry.get_field_by_number(number).expect("the fields of entries were checked");
+            sorted.insert(map_key(&key_field.kind(), &part(1))?, part(2));
+        }
         let is_object = storage == Storage::Json;
         self.json.push(if is_object { b'{' } else { b'[' });
         for (key, value) in sorted {
@@ -139,11 +139,17 @@ impl<'r> Transcoder<'r> {
                 push_text(&key, &mut self.json);
                 self.json.extend(b",\"value\":");
             }
-            self.value(&value_field.kind(), value, storage)?;
+            self.value(&value_field.kind(), &value, storage)?;
             self.json.extend((!is_object).then_some(b'}'));
         }
         self.json.push(if is_object { b'}' } else { b']' });
         Ok(())
+    }
+
+    fn note_unknown_fields(&mut self, message: &DynamicMessage) {
+        for field in message.unknown_fields() {
+            UnknownField::note(message.descriptor().full_name(), field.number(), &mut self.unknown);
+        }
     }
 
     fn check_length(&self) -> Result<(), Fault> {

@@ -11,8 +11,8 @@ use xxhash_rust::xxh3::Xxh3;
 /// The types of a descriptor set, as `protoc` and `buf` write it.
 pub(super) struct Types {
     pub(super) pool: DescriptorPool,
-    /// The same types with 64 bits for each varint. The library would silently cut a value that is too wide for its
-    /// field.
+    /// The same types with 64 bits for each varint, and with lists of entries instead of maps. The library would
+    /// silently cut a value that is too wide for its field, and read a value of any wire type as the entry of a map.
     wide: DescriptorPool,
     /// The files that use editions, whose features change the presence and the encoding of fields.
     unsupported: HashSet<String>,
@@ -159,6 +159,8 @@ fn has_usual_fields(message: &MessageDescriptor) -> bool {
 }
 
 fn widen(message: &mut DescriptorProto) {
+    // One of the options marks the entry of a map.
+    message.options = None;
     for field in &mut message.field {
         let wide = match field.r#type() {
             Type::Int32 | Type::Enum => Type::Int64,
@@ -178,10 +180,15 @@ fn each_message(messages: &mut [DescriptorProto], change: &impl Fn(&mut Descript
     }
 }
 
-/// The library panics on some damaged sets.
+/// The library panics on some damaged sets, and refuses a few that `protoc` accepts.
 fn pool_of(set: FileDescriptorSet) -> Result<DescriptorPool, String> {
     let loaded = std::panic::catch_unwind(|| DescriptorPool::from_file_descriptor_set(set));
-    loaded.map_err(|_| damaged("its definitions cannot be loaded"))?.map_err(damaged)
+    loaded.map_err(|_| damaged("its definitions cannot be loaded"))?.map_err(|reason| {
+        format!(
+            "{reason}: compile the set from a copy of the .proto files in which you rename or remove such a field, or \
+             import the file of such a type directly"
+        )
+    })
 }
 
 fn damaged(reason: impl std::fmt::Display) -> String {
