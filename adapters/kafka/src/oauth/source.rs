@@ -4,6 +4,7 @@ use std::process::Stdio;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Error, Result, bail, ensure};
+use hollowcast::environment::backoff;
 use hollowcast::internal::store::Proxy;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::Url;
@@ -25,8 +26,9 @@ const ENDPOINT: &str = "sasl.oauthbearer.token.endpoint.url";
 const PATIENCE: Duration = Duration::from_secs(30);
 /// The most bytes from a command or an endpoint.
 const ANSWER_BYTES: usize = 1 << 20;
-/// The pauses before an endpoint is asked again after a server error.
-const RETRIES: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(1)];
+/// How often an endpoint is asked again after a server error, and the first pause before that.
+const RETRIES: usize = 2;
+const FIRST_PAUSE: Duration = Duration::from_millis(400);
 /// The time after which a file is read again.
 const REREAD: Duration = Duration::from_secs(5);
 
@@ -143,7 +145,7 @@ async fn request(url: &Url, id: &str, secret: &str, properties: &Properties) -> 
             .send()
     };
     let mut answer = send().await;
-    for pause in RETRIES {
+    for pause in backoff(FIRST_PAUSE, PATIENCE).take(RETRIES) {
         if answer.as_ref().is_ok_and(|answer| answer.status().is_server_error()) {
             sleep(pause).await;
             answer = send().await;
