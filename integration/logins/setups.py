@@ -131,6 +131,7 @@ AWS = [
         "other",
     ),
     Setup("broken file", {CREDENTIALS: f"[default]\n{SECRET}"}, ERROR, "credentials is not valid in line 2"),
+    Setup("indented profile", {CREDENTIALS: f"[default]\n{keys('a')} [b]\n{keys('b')}"}, ERROR, "line 4: remove"),
     Setup("missing profile", DEFAULT | WEB | {"AWS_PROFILE": "typo"}, ERROR, "AWS_PROFILE"),
     Setup("missing profile and keys", KEYS | {"AWS_PROFILE": "typo"}, "env", "typo", (ERROR, "keys come first")),
     Setup(
@@ -177,6 +178,7 @@ AWS = [
     Setup("process", PROCESS, "process", "credential_process"),
     Setup("process and keys", PROCESS | {CREDENTIALS: f"[p]\n{keys('file')}"}, "file"),
     Setup("process that logs a secret", profile(f"credential_process = cat {SECRET}"), ERROR, "exit status: 1"),
+    Setup("process that the shell cannot parse", profile("credential_process = cat '"), ERROR, "(exit status: 2);"),
     Setup("process without JSON", PROCESS | {"~/keys.json": SECRET}, ERROR, "must print JSON"),
     Setup(
         "process that reads its input",

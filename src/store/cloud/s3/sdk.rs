@@ -185,7 +185,8 @@ fn reason(error: &(dyn Error + 'static)) -> String {
          time such as 2030-01-31T12:00:00Z"
             .to_owned()
     } else if let Some((_, status)) = reason.split_once("external process exited with code ") {
-        let status = status.trim_end_matches(". Stderr:");
+        // A shell that cannot parse the command may quote it.
+        let status = status.split(". Stderr:").next().unwrap_or_default();
         format!(
             "credential_process failed ({status}); run it yourself to see its messages, which may contain secrets"
         )
