@@ -21,15 +21,24 @@ from inputs import Size
 GROWTH = 10
 MOST_RATIO = 15
 MOST_RATIO_OF_ONE_RECORD = 2
-OF_ONE_RECORD = {"read one field", "read one record", "change one record", "refresh of one record"}
+OF_ONE_RECORD = {
+    "read one field",
+    "read one record",
+    "change one record",
+    "delete one record",
+    "diff of one record",
+    "refresh of one record",
+}
 INTERFACES = ["CLI", "HTTP", *libraries.LANGUAGES]
 # The small size for each dimension that grows.
 SMALL = {
-    "records": Size(records=100_000, columns=12, types=1, versions=3),
+    "records": Size(records=50_000, columns=12, types=1, versions=3),
     "columns": Size(records=2000, columns=200, types=1, versions=3),
     "types": Size(records=2000, columns=12, types=50, versions=3),
     "versions": Size(records=20_000, columns=12, types=1, versions=40),
 }
+# The fields that a probe reads in a loop on the small dataset. Wide records thus get fewer calls.
+PROBED_FIELDS = 200_000
 TINY = Size(records=20, columns=2, types=1, versions=1)
 
 # The costs of the small and of the large size, by feature and interface.
@@ -37,23 +46,23 @@ Table = dict[str, dict[str, tuple[Cost, Cost]]]
 
 
 def measure(
-    program: str, size: Size, probes: dict[str, list[str]], options: argparse.Namespace
+    program: str, size: Size, probes: dict[str, list[str]], calls: int, has_http: bool
 ) -> dict[str, Costs]:
     with tempfile.TemporaryDirectory(prefix="hollowcast-growth-") as folder:
         host = Host(program, Path(folder))
         costs = {"CLI": commands.measure(host, size)}
-        if "HTTP" in options.interfaces:
+        if has_http:
             costs["HTTP"] = service.measure(host)
         for language, probe in probes.items():
-            costs[language] = libraries.measure(host, language, probe, 100 if options.tiny else 20_000)
+            costs[language] = libraries.measure(host, language, probe, calls)
         return costs
 
 
 def paired(small: dict[str, Costs], large: dict[str, Costs]) -> Table:
     table: Table = {}
-    for interface, costs in small.items():
+    for interface, costs in large.items():
         for feature, cost in costs.items():
-            table.setdefault(feature, {})[interface] = (cost, large[interface][feature])
+            table.setdefault(feature, {})[interface] = (small[interface][feature], cost)
     return table
 
 
@@ -99,7 +108,11 @@ def main() -> None:
         for dimension in options.grow:
             small = TINY if options.tiny else SMALL[dimension]
             large = dataclasses.replace(small, **{dimension: GROWTH * getattr(small, dimension)})
-            before, after = (measure(program, size, probes, options) for size in (small, large))
+            calls, has_http = (
+                100 if options.tiny else PROBED_FIELDS // small.columns,
+                "HTTP" in options.interfaces,
+            )
+            before, after = (measure(program, size, probes, calls, has_http) for size in (small, large))
             print(f"\n## From {getattr(small, dimension)} to {getattr(large, dimension)} {dimension}\n")
             table = paired(before, after)
             print_table(table, list(after))

@@ -27,10 +27,11 @@ class Host:
 
     program: str
     folder: Path
+    dataset: str = "shop"
 
     @property
     def url(self) -> str:
-        return str(self.folder / "shop")
+        return str(self.folder / self.dataset)
 
     def environment(self, state: str) -> dict[str, str]:
         """Returns the variables for a process with the state directory of this name."""

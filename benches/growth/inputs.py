@@ -31,8 +31,10 @@ def write_table(path: Path, records: int, columns: int, stock: int) -> None:
     dice = random.Random(1)
 
     def cell(column: int) -> str:
-        number = dice.randrange(100_000)
-        return [f"{WORDS[number % len(WORDS)]} no {number}", str(number), f"{number / 100:.2f}"][column % 3]
+        number = int(dice.random() * 100_000)
+        if column % 3 == 0:
+            return f"{WORDS[number % len(WORDS)]} no {number}"
+        return str(number) if column % 3 == 1 else f"{number / 100:.2f}"
 
     header = ["id", "stock", *(f"c{column}" for column in range(columns))]
     rows = ([key(row), str(stock + row), *map(cell, range(columns))] for row in range(records))
