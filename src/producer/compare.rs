@@ -1,6 +1,7 @@
 //! Compares the stated records with the newest version.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use rayon::prelude::*;
 
@@ -25,6 +26,16 @@ pub(super) struct Changes {
     pub(super) counts_before: Vec<(String, u64)>,
     /// In the order of the tables.
     pub(super) types: Vec<TypeChange>,
+    pub(super) references: CheckedReferences,
+}
+
+/// Whether the versions before and after a cycle are known to have no dangling references.
+#[derive(Default)]
+pub(super) struct CheckedReferences {
+    /// The manifest of the newest version says so.
+    pub(super) before: bool,
+    /// A validator has found none in the candidate.
+    pub(super) after: Arc<AtomicBool>,
 }
 
 /// The changes of one type.

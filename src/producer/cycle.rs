@@ -1,6 +1,7 @@
 //! Runs cycles: states records, finds the changes, validates and publishes them.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, join, join3};
@@ -246,7 +247,7 @@ impl Producer {
             rules?;
             let gate = Gate::new(kind, &self.settings, &self.newest, (baseline, &unfilled), omitted?);
             self.recheck_after_encoding(prepared.as_ref().map(Option::as_ref)).await?;
-            let Some((prepared, changes)) = prepared? else {
+            let Some((mut prepared, changes)) = prepared? else {
                 return self.confirm_unchanged(kind).await;
             };
             self.tracker.reach(CycleStep::Prepared {
@@ -260,7 +261,9 @@ impl Producer {
             // Deleting the spool takes about as long as writing it, so that happens during the upload.
             let spool = changes.types.first().map(|change| Arc::clone(&change.written.spool));
             let spool_deleted = workers::run(move || drop(spool));
+            let has_checked_references = Arc::clone(&changes.references.after);
             let verdicts = judge(validators.clone(), kind, before, Arc::clone(&after), changes).await;
+            prepared.has_checked_references = has_checked_references.load(Relaxed);
             let comparison =
                 PinnedComparison { validators, kind, after, drop_types: options.drop_types.clone() };
             let mut verdicts =

@@ -31,8 +31,17 @@ impl Producer {
         kind: CycleKind,
     ) -> Result<Publication> {
         let restores = if let CycleKind::Rollback(version) = kind { Some(version) } else { None };
-        let Prepared { state, blobs, counts, dropped_types, deltas, has_packed_snapshots, parts, unfilled } =
-            prepared;
+        let Prepared {
+            state,
+            blobs,
+            counts,
+            dropped_types,
+            deltas,
+            has_packed_snapshots,
+            parts,
+            unfilled,
+            ..
+        } = prepared;
         let Blobs { delta, reverse, snapshot, expanded_length } = blobs;
         let (old, version) = (self.version(), state.version());
         let attempt = Attempt(self.log.dataset().environment().random.next_u64());
@@ -52,6 +61,7 @@ impl Producer {
         if !(self.list_omissions(&mut manifest.tags) && list_unfilled(&unfilled, &mut manifest.tags)) {
             return Err(ProducerError::TooManyTags.into());
         }
+        manifest.set_checked_references(prepared.has_checked_references);
         let patching = Patching::after(self.newest.manifest.as_deref(), deltas, expanded_length);
         let manifest = Manifest { message: options.message, restores, patching, parts, ..manifest };
         let reference = self.upload(&blobs, &manifest).await?;

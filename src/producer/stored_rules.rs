@@ -51,14 +51,9 @@ impl StoredRules {
             return self.look_for_unchecked(kind, tail, newest).await;
         };
         let (revision, seal) = self.reader.newest(tail.dataset(), &seals(tail, newest)).await?.unzip();
-        // Validators may remember what they have checked.
         if seal != self.seal {
             let rules = revision.iter().flat_map(|revision| &revision.rules);
             (self.validators, self.seal) = (rules.map(compile).collect::<Result<_>>()?, seal);
-        }
-        let sealed = newest.manifest.as_ref().and_then(|manifest| Seal::of_tags(&manifest.tags));
-        if sealed.is_some_and(|(sealed, is_checked)| is_checked && Some(sealed) == seal) {
-            self.validators.iter().for_each(|validator| validator.note_passed(&newest.state));
         }
         self.are_obeyed = true;
         Ok(())

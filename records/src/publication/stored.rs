@@ -175,10 +175,6 @@ impl Validator for Stored {
         self.check.judge_unchanged(newest)
     }
 
-    fn note_passed(&self, newest: &State) {
-        self.check.note_passed(newest);
-    }
-
     fn scope(&self) -> Scope<'_> {
         self.check.scope()
     }
@@ -206,9 +202,5 @@ impl Validator for KeptReferences {
         }
         findings.extend(self.0.judge(candidate));
         findings
-    }
-
-    fn note_passed(&self, newest: &State) {
-        self.0.note_passed(newest);
     }
 }

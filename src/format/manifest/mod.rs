@@ -11,7 +11,7 @@ mod patching;
 mod tests;
 
 use super::error::{Flaw, FormatError};
-use super::message::Tags;
+use super::message::{MAX_TAGS, Tags};
 use super::sections::changes::ChangeCounts;
 use crate::digest::{KnownDigests, with_annex};
 use crate::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Fingerprint, KeySeed, Version};
@@ -176,6 +176,22 @@ impl Manifest {
     /// The tag that marks a version whose dataset has packed snapshots. Every writer passes it on.
     const PACKED_TAG: &'static str = "hollowcast.packed";
 
+    /// The tag that marks a version without dangling references. Its value is the attempt, so a copy has no effect.
+    const NO_DANGLING_TAG: &'static str = "hollowcast.no_dangling";
+
+    /// Tells whether the writer has found that the version has no dangling references.
+    pub(crate) fn has_checked_references(&self) -> bool {
+        self.tags.get(Self::NO_DANGLING_TAG) == Some(&self.attempt.to_string())
+    }
+
+    /// Notes the result of the check, unless there is no room for another tag.
+    pub(crate) fn set_checked_references(&mut self, are_checked: bool) {
+        self.tags.remove(Self::NO_DANGLING_TAG);
+        if are_checked && self.tags.len() < MAX_TAGS {
+            self.tags.insert(Self::NO_DANGLING_TAG.to_owned(), self.attempt.to_string());
+        }
+    }
+
     /// Tells whether the owner has chosen packed snapshots, for this version and the next ones.
     #[must_use]
     pub fn has_packed_snapshots(&self) -> bool {
@@ -197,6 +213,7 @@ impl Manifest {
         tags.retain(|tag, _| !lists().any(|list| list.owns(tag)));
         tags.remove(Self::DECLARED_TAG);
         tags.remove(Self::PACKED_TAG);
+        tags.remove(Self::NO_DANGLING_TAG);
         tags
     }
 

@@ -186,6 +186,7 @@ fn preparation(
         published: Arc::new(published),
         parent: Arc::new(parent),
         is_break: !plan.has_delta,
+        had_checked_references: false,
         counts_before: Vec::new(),
         segments,
         blobs: BlobWriterOptions { compression, temporary_folder, digests, cut: Some(cut), packs_rows },

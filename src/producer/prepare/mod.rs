@@ -14,7 +14,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::builder::Settings;
-use super::compare::{Changes, TypeChange};
+use super::compare::{Changes, CheckedReferences, TypeChange};
 use super::newest::{Baseline, Newest};
 use super::snapshot_policy::{SnapshotDue, weight};
 use super::staged_records::StagedRecords;
@@ -46,6 +46,8 @@ pub(super) struct Prepared {
     pub(super) has_packed_snapshots: bool,
     pub(super) parts: PartSums,
     pub(super) unfilled: FieldsByType,
+    /// Whether the validators have found that it has no dangling references.
+    pub(super) has_checked_references: bool,
 }
 
 /// The blobs of a version: as files before the upload, as references after it.
@@ -77,6 +79,8 @@ pub(super) struct Preparation {
     /// The newest version under the schema of the next one. It has no records across a break.
     pub(super) parent: Arc<State>,
     pub(super) is_break: bool,
+    /// See [`CheckedReferences::before`].
+    pub(super) had_checked_references: bool,
     /// See [`Changes::counts_before`].
     pub(super) counts_before: Vec<(String, u64)>,
     pub(super) segments: SegmentStore,
@@ -137,6 +141,7 @@ impl Preparation {
             published: Arc::clone(&newest.state),
             parent,
             is_break: break_reason.is_some(),
+            had_checked_references: newest.manifest.as_ref().is_some_and(|it| it.has_checked_references()),
             counts_before,
             segments: loader.segments().clone(),
             blobs: BlobWriterOptions { packs_rows, ..settings.blobs.clone() },
@@ -207,11 +212,18 @@ impl Preparation {
             has_packed_snapshots: self.blobs.packs_rows,
             parts,
             unfilled: self.unfilled.clone(),
+            has_checked_references: false,
         }
     }
 
     pub(super) fn changes(&self, types: Vec<TypeChange>) -> Changes {
-        Changes { parent: Arc::clone(&self.parent), counts_before: self.counts_before.clone(), types }
+        let references = CheckedReferences { before: self.had_checked_references, after: Arc::default() };
+        Changes {
+            parent: Arc::clone(&self.parent),
+            counts_before: self.counts_before.clone(),
+            types,
+            references,
+        }
     }
 
     /// Returns the tables of the types that the next version no longer has.

@@ -14,6 +14,7 @@ fn after(published: Arc<State>) -> Preparation {
         parent: Arc::clone(&published),
         published,
         is_break: false,
+        had_checked_references: false,
         counts_before: Vec::new(),
         segments: SegmentStore::heap(),
         blobs: BlobWriterOptions::default(),

@@ -1,5 +1,7 @@
 //! The version that validators judge.
 
+use std::sync::atomic::Ordering::Relaxed;
+
 use either::Either;
 use rayon::prelude::*;
 
@@ -77,10 +79,20 @@ impl<'c> Candidate<'c> {
         Some(self.changes.types[index].counts.removed)
     }
 
-    /// Tells whether the changes name each removed record. They do not if a type with records is stated anew.
-    pub(super) fn lists_all_removals(&self) -> bool {
+    /// Tells whether only the changes can have left a reference dangling, so that the others need no check.
+    pub(super) fn inherits_checked_references(&self) -> bool {
         let records = |state: &State| state.tables().iter().map(|table| table.len()).sum::<u64>();
-        records(&self.changes.parent) == records(self.before)
+        // The changes do not name the removed records of a type that is stated anew.
+        let lists_all_removals = records(&self.changes.parent) == records(self.before);
+        self.before.is_empty()
+            || self.changes.references.before
+                && lists_all_removals
+                && self.before.schema() == self.after.schema()
+    }
+
+    /// Notes for the manifest that the new version has no dangling references.
+    pub(super) fn note_checked_references(&self) {
+        self.changes.references.after.store(true, Relaxed);
     }
 
     /// Returns how many of the previous `records` of a table are changed or removed.

@@ -1,37 +1,28 @@
 //! A validator for references to missing records.
 
 use std::collections::{BTreeMap, HashSet};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use rayon::prelude::*;
 
 use super::candidate::key_of;
 use super::verdict::Examples;
 use super::{Candidate, Finding, Validator};
-use crate::identifiers::{Fingerprint, KeyHash};
-use crate::schema::{Schema, TypeIndex};
+use crate::identifiers::KeyHash;
+use crate::schema::TypeIndex;
+use crate::state::Row;
 use crate::state::packed::PackedRow;
-use crate::state::{Row, State};
 use crate::wire::{KeyPlan, ReferencePlan, StructReader, WireError, key_text};
 
 /// Refuses a version with a reference to a missing record, whether the reference is new or the record was removed.
 ///
 /// Null references are allowed, and so are references to types that the dataset does not have.
 ///
-/// The first cycle of a producer checks all references, unless this is a stored rule that has checked the previous
-/// version. Other cycles check only changed records and, if referenced records were removed, all records of the types
-/// that reference them.
+/// If the previous version has passed this check with the same schema, in whatever process, a cycle checks only the
+/// changed records and, if referenced records were removed, all records of the types that reference them. Other cycles
+/// check all references.
 #[derive(Debug, Default)]
-pub struct DanglingReferences {
-    passed: Mutex<Option<Passed>>,
-}
-
-/// The last version without dangling references.
-#[derive(Debug)]
-struct Passed {
-    fingerprint: Fingerprint,
-    schema: Arc<Schema>,
-}
+#[non_exhaustive]
+pub struct DanglingReferences;
 
 impl Validator for DanglingReferences {
     fn name(&self) -> &'static str {
@@ -39,30 +30,13 @@ impl Validator for DanglingReferences {
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
-        let (before, after) = (candidate.before(), candidate.after());
-        let is_clean = before.is_empty() || self.has_passed(before, after) && candidate.lists_all_removals();
-        let search = Search::new(candidate);
-        let types = 0..after.tables().len();
+        let (search, is_clean) = (Search::new(candidate), candidate.inherits_checked_references());
+        let types = 0..candidate.after().tables().len();
         let findings: Vec<Finding> = types.flat_map(|index| search.findings(index, is_clean)).collect();
         if findings.is_empty() {
-            self.note_passed(after);
+            candidate.note_checked_references();
         }
         findings
-    }
-
-    fn note_passed(&self, newest: &State) {
-        let passed = Passed { fingerprint: newest.fingerprint(), schema: Arc::clone(newest.schema()) };
-        *self.passed.lock().unwrap_or_else(PoisonError::into_inner) = Some(passed);
-    }
-}
-
-impl DanglingReferences {
-    /// Tells whether `before` is the last version that passed, with the same references as `after`.
-    fn has_passed(&self, before: &State, after: &State) -> bool {
-        let passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
-        passed.as_ref().is_some_and(|passed| {
-            passed.fingerprint == before.fingerprint() && passed.schema == *after.schema()
-        })
     }
 }
 
@@ -185,5 +159,42 @@ impl Found {
             self.0.entry(reason).or_default().merge(records);
         }
         self
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{Arc, Mutex};
+
+    use super::*;
+    use crate::consumer::Memory;
+    use crate::producer::Check;
+    use crate::state::testing::{message, schema};
+    use crate::{Producer, Store};
+
+    /// Each version comes from a new producer, as with the command line.
+    #[tokio::test]
+    async fn a_new_producer_checks_all_references_only_after_an_unchecked_version() {
+        let dataset = Store::memory().dataset("items").unwrap();
+        let full_checks = Arc::new(Mutex::new(Vec::new()));
+        for version in 1..=5 {
+            let full_checks = Arc::clone(&full_checks);
+            let check = Check::new("references", move |candidate: &Candidate<'_>| {
+                if version == 3 {
+                    return Vec::new();
+                }
+                if !candidate.inherits_checked_references() {
+                    full_checks.lock().unwrap().push(version);
+                }
+                DanglingReferences.judge(candidate)
+            });
+            let builder = Producer::builder(&dataset, schema()).memory(Memory::Heap).validator(check);
+            let mut producer = Box::pin(builder.start()).await.unwrap();
+            let cycle =
+                producer.incremental(|writer| writer.upsert_words(TypeIndex(0), &message(1, version)));
+            Box::pin(cycle).await.unwrap();
+            Box::pin(producer.stop()).await;
+        }
+        assert_eq!(*full_checks.lock().unwrap(), [4]);
     }
 }

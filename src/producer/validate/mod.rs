@@ -50,10 +50,6 @@ pub trait Validator: Send + Sync {
         Vec::new()
     }
 
-    /// Learns that `newest` has passed this stored rule, perhaps in another process.
-    #[doc(hidden)]
-    fn note_passed(&self, _newest: &State) {}
-
     /// Tells how much of a version the validator needs at once. A [distributed](super::distributed) build refuses those that need all of it.
     #[doc(hidden)]
     fn scope(&self) -> Scope<'_> {

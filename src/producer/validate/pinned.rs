@@ -10,7 +10,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::super::CycleKind;
-use super::super::compare::{Changes, TypeChange};
+use super::super::compare::{Changes, CheckedReferences, TypeChange};
 use super::super::newest::Newest;
 use super::{Candidate, Finding, Validator, Verdict, verdict};
 use crate::advice::Advice;
@@ -99,7 +99,12 @@ impl PinnedComparison {
             .tables()
             .iter()
             .map(|table| TypeChange::of_sums(ChangeCounts::default(), (table.len(), table.fingerprint())));
-        Changes { parent: Arc::new(parent), counts_before: counts.collect(), types: types.collect() }
+        Changes {
+            parent: Arc::new(parent),
+            counts_before: counts.collect(),
+            types: types.collect(),
+            references: CheckedReferences::default(),
+        }
     }
 }
 

@@ -277,7 +277,7 @@ async fn a_dangling_reference_is_reported_with_its_field_and_both_keys_semantics
     assert_eq!(verdicts[0].findings.len(), 2);
 }
 
-/// The first cycle of a producer checks all references, because the newest version may not have been checked.
+/// A cycle checks all references if the newest version has not been checked.
 #[tokio::test]
 async fn dangling_references_of_unchecked_versions_are_found_semantics_7() {
     let fixture = Fixture::new();
