@@ -8,6 +8,7 @@ use hollowcast::consumer::{Memory, Packing};
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
 use hollowcast::internal::format::sections::packed::{self, PackedRows, UnpackedRow, Wanted};
 use hollowcast::internal::segment::Segment;
+use hollowcast::schema::Compatibility;
 use hollowcast::state::{IndexDefinition, IntervalDefinition, RowBuffer};
 use hollowcast::{Consumer, Producer, Schema, Store};
 
@@ -71,6 +72,15 @@ fn allocations_of(work: impl FnOnce()) -> u64 {
 #[test]
 fn allocations_are_counted() {
     assert_eq!(allocations_of(|| drop(std::hint::black_box(Box::new(1)))), 1);
+}
+
+/// Each cycle and each `diff` compares two schemas, which seldom differ.
+#[test]
+fn comparing_a_schema_with_its_stored_form_allocates_nothing() {
+    let schema = Schema::builder().record::<item::Owned>().record::<parcel::Owned>().build().unwrap();
+    let stored = Schema::from_stored_bytes(&schema.stored_bytes()).unwrap();
+    assert_eq!(allocations_of(|| assert_eq!(stored, schema)), 0);
+    assert_eq!(allocations_of(|| assert_eq!(stored.compatibility(&schema), Compatibility::Same)), 0);
 }
 
 #[test]

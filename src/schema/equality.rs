@@ -6,11 +6,21 @@ use super::model::Schema;
 impl PartialEq for Schema {
     /// Compares what the schemas declare. Node ids and the order of declarations do not count.
     fn eq(&self, other: &Self) -> bool {
-        self.labels == other.labels && normalized(self) == normalized(other)
+        self.is_copy_of(other) || self.labels == other.labels && normalized(self) == normalized(other)
     }
 }
 
 impl Eq for Schema {}
+
+impl Schema {
+    /// Tells whether the schemas also have the same ids and order, which is the usual case and needs no allocation.
+    pub(super) fn is_copy_of(&self, other: &Self) -> bool {
+        self.types == other.types
+            && self.structs == other.structs
+            && self.enums == other.enums
+            && self.labels == other.labels
+    }
+}
 
 /// Returns the declaration without ids and with all members in the order of their ordinals.
 fn normalized(schema: &Schema) -> SchemaDeclaration {

@@ -35,6 +35,9 @@ impl Schema {
     /// Compares this schema, which a dataset has, with the schema of a writer. Takes a few microseconds per struct.
     #[must_use]
     pub fn compatibility(&self, new: &Self) -> Compatibility {
+        if self.is_copy_of(new) {
+            return Compatibility::Same;
+        }
         let mut comparison = Comparison { stored: self, new, reasons: Vec::new() };
         comparison.types();
         comparison.structs_and_enums();
