@@ -29,18 +29,18 @@ impl Schema {
     /// Returns the `value` field of an optional group, which stands for a value that may be absent; `None` for any other group.
     ///
     /// An optional group is `x :group { union { none @0 :Void; value @1 :T; } }`.
+    #[inline]
     #[must_use]
     pub fn optional_value(&self, group: StructIndex) -> Option<&Field> {
         let definition = self.structure(group);
-        let member =
-            |discriminant| definition.fields.iter().find(|field| field.discriminant == Some(discriminant));
-        let (none, value) = (member(0)?, member(1)?);
+        let [first, second] = &definition.fields[..] else { return None };
+        let (none, value) = if first.discriminant == Some(0) { (first, second) } else { (second, first) };
         let is_optional = definition.is_group
-            && definition.fields.len() == 2
+            && (none.discriminant, value.discriminant) == (Some(0), Some(1))
             && none.name == "none"
-            && none.value_type() == Some(&Type::Void)
+            && matches!(none.value_type(), Some(Type::Void))
             && value.name == "value"
-            && value.value_type().is_some_and(|value_type| *value_type != Type::Void);
+            && !matches!(value.value_type(), None | Some(Type::Void));
         is_optional.then_some(value)
     }
 

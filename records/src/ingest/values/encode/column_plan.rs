@@ -70,7 +70,7 @@ impl<'t> MemberPlan<'t> {
         }
         let (group, field) = match field.kind {
             FieldKind::Group(group) => {
-                (Some(target.schema().structure(group)), target.optional_value(group)?)
+                (Some(target.schema().structure(group)), target.schema().optional_value(group)?)
             }
             FieldKind::Slot { .. } => (None, field),
         };

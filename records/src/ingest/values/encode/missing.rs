@@ -25,8 +25,10 @@ impl<'s, 'v> Given<'s, 'v> {
     fn new(definition: &'s StructDefinition, members: impl Iterator<Item = (&'v str, Value<'v>)>) -> Self {
         let mut given =
             Self { definition, values: vec![None; definition.fields.len()], has_union_member: false };
-        for (cursor, (name, value)) in members.enumerate() {
+        let mut cursor = 0;
+        for (name, value) in members {
             if let Some(at) = find(definition, cursor, name) {
+                cursor = at + 1;
                 given.values[at] = Some(value);
                 given.has_union_member |= definition.fields[at].discriminant.is_some();
             }
@@ -149,7 +151,7 @@ impl<'t> RecordEncoder<'t> {
         let schema = self.target.schema();
         let given = |structure| Given::new(schema.structure(structure), members.into_iter());
         match field.kind {
-            FieldKind::Group(group) => match self.target.optional_value(group) {
+            FieldKind::Group(group) => match self.target.schema().optional_value(group) {
                 Some(value) => self.keep_within(position, value, members, (stored, copy)),
                 None => self.keep(position, &given(group), (stored, copy)),
             },

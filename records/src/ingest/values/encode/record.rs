@@ -1,6 +1,7 @@
 //! Encodes a document or a row as a record.
 
 use std::collections::HashMap;
+use std::sync::OnceLock;
 
 use hollowcast::internal::schema::fields_by_column;
 use hollowcast::internal::wire::{RecordBuilder, StructPosition};
@@ -23,9 +24,8 @@ pub(in super::super) struct Target<'s> {
     pub(super) index: TypeIndex,
     pub(super) record_type: &'s RecordType,
     pub(super) options: EncodeOptions<'s>,
-    /// For each struct, the position of the `value` field if the struct is an optional group.
-    optional: Vec<Option<u16>>,
-    enumerants: Vec<HashMap<&'s str, u16>>,
+    /// The values of each enum by name, from its first use on. Most enums belong to other types.
+    enumerants: Vec<OnceLock<HashMap<String, u16>>>,
     /// Path of each key field, with the names in files.
     pub(super) key: Vec<Vec<&'s str>>,
     /// The partition columns of the current file.
@@ -59,8 +59,6 @@ impl Column<'_> {
 impl<'s> Target<'s> {
     pub(in super::super) fn new(schema: &'s Schema, index: TypeIndex, options: EncodeOptions<'s>) -> Self {
         let record_type = schema.record_type(index);
-        let enumerants =
-            schema.enums().iter().map(|known| known.enumerants.iter().map(String::as_str).zip(0..).collect());
         Self {
             schema,
             index,
@@ -71,10 +69,7 @@ impl<'s> Target<'s> {
             patterns: Vec::new(),
             has_typed_dates: false,
             masks_host_bits: false,
-            optional: (0..schema.structs().len() as u32)
-                .map(|at| optional_position(schema, StructIndex(at)))
-                .collect(),
-            enumerants: enumerants.collect(),
+            enumerants: vec![OnceLock::new(); schema.enums().len()],
             key: record_type.key.iter().map(|path| names_of(schema, record_type.structure, path)).collect(),
         }
     }
@@ -97,13 +92,11 @@ impl<'s> Target<'s> {
     }
 
     pub(super) fn enumerant(&self, index: EnumIndex, name: &str) -> Option<u64> {
-        self.enumerants[index.0 as usize].get(name).map(|value| u64::from(*value))
-    }
-
-    /// Returns the `value` field of an optional group, or `None` for another group.
-    pub(super) fn optional_value(&self, group: StructIndex) -> Option<&'s Field> {
-        let position = self.optional[group.0 as usize]?;
-        Some(&self.schema.structure(group).fields[usize::from(position)])
+        let names = self.schema.enumeration(index).enumerants.iter().cloned();
+        self.enumerants[index.0 as usize]
+            .get_or_init(|| names.zip(0..).collect())
+            .get(name)
+            .map(|value| u64::from(*value))
     }
 
     /// Finds the fields of these columns. Refuses a file without a key column.
@@ -130,7 +123,7 @@ impl<'s> Target<'s> {
     pub(super) fn cell_type(&self, field: &'s Field) -> Option<&'s Type> {
         match &field.kind {
             FieldKind::Slot { value_type, .. } => Some(value_type),
-            FieldKind::Group(group) => self.cell_type(self.optional_value(*group)?),
+            FieldKind::Group(group) => self.cell_type(self.schema().optional_value(*group)?),
         }
     }
 
@@ -161,12 +154,6 @@ pub(super) fn null_key(path: &[&str]) -> Fault {
         .fold(Fault::value("a value, because the field is part of the key", "none"), |fault, name| {
             fault.within(name)
         })
-}
-
-fn optional_position(schema: &Schema, group: StructIndex) -> Option<u16> {
-    let value = schema.optional_value(group)?;
-    let at = schema.structure(group).fields.iter().position(|field| std::ptr::eq(field, value));
-    Some(at.expect("the group contains the field") as u16)
 }
 
 fn names_of<'s>(schema: &'s Schema, structure: StructIndex, path: &FieldPath) -> Vec<&'s str> {

@@ -33,7 +33,7 @@ impl Slot {
             return None;
         }
         let (parent, field) = match field.kind {
-            FieldKind::Group(group) => (schema.structure(group), target.optional_value(group)?),
+            FieldKind::Group(group) => (schema.structure(group), target.schema().optional_value(group)?),
             FieldKind::Slot { .. } => (parent, field),
         };
         let FieldKind::Slot { offset, value_type, default } = &field.kind else { return None };

@@ -123,7 +123,7 @@ impl<'t> RecordEncoder<'t> {
     }
 
     fn group(&mut self, position: StructPosition, group: StructIndex, value: Value<'_>) -> Result<(), Fault> {
-        match (self.target.optional_value(group), value) {
+        match (self.target.schema().optional_value(group), value) {
             (Some(_), Value::Null) => Ok(()),
             (Some(field), value) => self.field(position, self.target.schema().structure(group), field, value),
             (None, Value::Object(members)) => self.members(position, group, members),
