@@ -11,9 +11,8 @@ use super::staged_records::{
 use crate::cache::MappedSpool;
 use crate::format::sections::changes::{Change, ChangeCounts, Written};
 use crate::identifiers::{Fingerprint, KeyHash};
-use crate::state::packed::PackedRow;
 use crate::state::{Position, Row, RowError, State, Table};
-use crate::wire::{StructReader, WireError, row_equals};
+use crate::wire::{StructReader, WireError};
 
 /// The least number of partitions for one task.
 const PARTITIONS_AT_ONCE: usize = 8;
@@ -183,6 +182,14 @@ struct PartitionChange {
     collides: bool,
 }
 
+/// Reused from record to record.
+#[derive(Default)]
+struct Buffers {
+    key: Vec<u8>,
+    /// The canonical message of an old row.
+    message: Vec<u64>,
+}
+
 impl PartitionChange {
     /// Finds the changes, and withdraws the records that change nothing.
     fn of(
@@ -195,9 +202,13 @@ impl PartitionChange {
         let written = Vec::with_capacity(partition.totals().records as usize);
         let looked_up = unseen.iter().map(|old| old.hash).collect();
         let mut change = Self { written, looked_up, old_rows: unseen, ..Self::default() };
-        let mut key = Vec::new();
+        let mut buffers = Buffers::default();
+        for old in &change.old_rows {
+            let share = parent.fingerprint_of_row(parent.row(old.position), &mut buffers.message)?;
+            change.lost = change.lost.plus(share);
+        }
         for entry in partition.entries(spool) {
-            change.add(number, entry, parent, &mut key)?;
+            change.add(number, entry, parent, &mut buffers)?;
         }
         for (position, totals) in std::mem::take(&mut change.unchanged) {
             partition.withdraw(position, totals);
@@ -207,11 +218,6 @@ impl PartitionChange {
         change.old_rows.sort_unstable_by_key(|old| old.hash);
         change.looked_up.sort_unstable();
         change.reuse_hashes(parent);
-        let mut scratch = Vec::new();
-        for old in &change.old_rows {
-            let share = parent.fingerprint_of_row(parent.row(old.position), &mut scratch)?;
-            change.lost = change.lost.plus(share);
-        }
         Ok(change)
     }
 
@@ -220,23 +226,27 @@ impl PartitionChange {
         number: u32,
         entry: Entry<'_>,
         parent: &Table,
-        key: &mut Vec<u8>,
+        buffers: &mut Buffers,
     ) -> Result<(), RowError> {
         let hash = entry.hash;
         self.looked_up.extend((!parent.is_empty()).then_some(hash));
         match entry.statement {
             Statement::Delete(key) => {
-                if let Some((position, _)) = parent.locate(hash, key) {
+                if let Some((position, row)) = parent.locate(hash, key) {
+                    self.lost = self.lost.plus(parent.fingerprint_of_row(row, &mut buffers.message)?);
                     self.old_rows.push(OldRow { hash, position, is_removed: true });
                 }
             }
             Statement::Put(message) => {
-                let old = find(parent, hash, message, key)?;
+                let old = find(parent, hash, message, &mut buffers.key)?;
                 if let Some((position, row)) = old {
-                    if row.with_whole(|old| row_equals(old, message)) {
+                    // This leaves the old record in the buffer, so a packed row is unpacked only once.
+                    let share = parent.fingerprint_of_row(row, &mut buffers.message)?;
+                    if buffers.message == message {
                         self.unchanged.push((entry.position, Totals::of(parent, entry.statement)?));
                         return Ok(());
                     }
+                    self.lost = self.lost.plus(share);
                     self.old_rows.push(OldRow { hash, position, is_removed: false });
                 }
                 let record = StatedRecord { partition: number, position: entry.position };

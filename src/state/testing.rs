@@ -90,7 +90,7 @@ pub(crate) fn step_between(
     change.removed.sort();
     let encoder = TableEncoder { table, segments, blob: None };
     let put = |(id, value): &(u64, u64), row: PutRow<'_>| row(&message(*id, *value));
-    let sections = encoder.write_changes(&change, |_| Ok(2), put).unwrap();
+    let sections = encoder.write_changes(&change, |_| Ok(2), |_| (), put).unwrap();
     let (name, from) = (table.name().to_owned(), table.fingerprint());
     let records = after.len() as u64;
     let types = vec![TypeStep { name, from, to: fingerprint_of(after), records, sections }];

@@ -91,5 +91,6 @@ pub(crate) use slot::{add_pointers, data_bits};
 pub(crate) use subtree::subtree_of_root;
 pub use subtree::{Child, subtree};
 pub(crate) use values::{
-    are_equal, has_values_of, prefetch_message, prefetch_struct, prefetch_value, prefetch_values,
+    are_equal, has_values_of, prefetch_message, prefetch_rows, prefetch_struct, prefetch_value,
+    prefetch_values,
 };

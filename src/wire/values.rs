@@ -21,6 +21,13 @@ pub(crate) fn prefetch_struct(row: StructReader<'_>) {
     }
 }
 
+/// Begins to load some rows, and then their values, so that the cache misses overlap.
+#[inline]
+pub(crate) fn prefetch_rows<'r>(rows: impl Iterator<Item = StructReader<'r>> + Clone) {
+    rows.clone().for_each(prefetch_struct);
+    rows.for_each(prefetch_values);
+}
+
 /// Begins to load a message, or the first kilobyte of a long one.
 #[inline(always)]
 pub(crate) fn prefetch_message(message: &[u64]) {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::super::staged_records::StatedRecord;
 use super::{Preparation, ProducerError, TypeChange};
+use crate::format::sections::changes::Written;
 use crate::format::{BlobDescription, BlobKind, BlobWriter, Deltas, FinishedBlob, Tags, TypeTransition};
 use crate::identifiers::Version;
 use crate::schema::Schema;
@@ -11,7 +12,7 @@ use crate::state::packed::PackedRow;
 use crate::state::{
     EncodeError, Expansion, Position, Section, State, Step, Table, TableEncoder, TypeStep, put_row,
 };
-use crate::wire::StructReader;
+use crate::wire::{StructReader, prefetch_rows};
 
 impl Preparation {
     /// Encodes the delta and the reverse delta. Returns each with the step that consumers will apply, and the expansions in the first step.
@@ -87,19 +88,25 @@ impl Preparation {
 
 fn encode(change: &TypeChange, encoder: TableEncoder<'_>) -> Result<Vec<Arc<Section>>, EncodeError> {
     let words = |record: &StatedRecord| encoder.table.words_of(StructReader::root(change.message(*record))?);
-    encoder.write_changes(&change.forward, words, |record, row| row(change.message(*record)))
+    encoder.write_changes(&change.forward, words, |_| (), |record, row| row(change.message(*record)))
 }
 
 fn reverse_step(change: &TypeChange, encoder: TableEncoder<'_>) -> Result<TypeStep, EncodeError> {
     let table = encoder.table;
     let words = |position: &Position| table.row(*position).with_whole(|old| table.words_of(old));
+    // In the order of their hashes, the old rows lie anywhere in memory.
+    let prefetch = |group: &[Written<Position>]| {
+        let rows = group.iter().map(|old| table.row(old.record));
+        prefetch_rows(rows.filter(|row| !row.lacks_plain_form()).map(|row| row.reader()));
+    };
     Ok(TypeStep {
         name: table.name().to_owned(),
         from: change.fingerprint,
         to: table.fingerprint(),
         records: table.len(),
-        sections: encoder
-            .write_changes(&change.reverse(), words, |position, row| put_row(table, *position, row))?,
+        sections: encoder.write_changes(&change.reverse(), words, prefetch, |position, row| {
+            put_row(table, *position, row)
+        })?,
     })
 }
 

@@ -6,11 +6,12 @@ use rayon::prelude::*;
 
 use super::{EncodeError, PutRow, TableEncoder, put_row};
 use crate::format::SectionKind;
-use crate::format::sections::changes::{Change, write_changes};
+use crate::format::sections::changes::{Change, Written, write_changes};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::KeyHash;
 use crate::segment::Words;
+use crate::state::many::GROUP;
 use crate::state::packed::PackedRow;
 use crate::state::{Position, Section, Table};
 use crate::wire::WireError;
@@ -18,11 +19,13 @@ use crate::wire::WireError;
 impl TableEncoder<'_> {
     /// Writes a change, in several sections if it is large.
     ///
-    /// `words` returns the [size](Table::words_of) of a record, `put` writes a record into its row.
+    /// `words` returns the [size](Table::words_of) of a record, `put` writes a record into its row. `prefetch` gets the
+    /// next few records before `put` does.
     pub(crate) fn write_changes<R: Sync>(
         &self,
         change: &Change<R>,
         words: impl Fn(&R) -> Result<u32, WireError> + Sync,
+        prefetch: impl Fn(&[Written<R>]) + Sync,
         put: impl Fn(&R, PutRow<'_>) -> Result<(), SectionError> + Sync,
     ) -> Result<Vec<Arc<Section>>, EncodeError> {
         let parts = self.change_sharding(change, |record| bytes_of(words(record)));
@@ -32,6 +35,9 @@ impl TableEncoder<'_> {
             let hashes = written.iter().map(|written| written.hash);
             let is_added = |index: usize| written[index].added;
             write_changes(self.table.width, hashes, is_added, removed, |index, row| {
+                if index % GROUP == 0 {
+                    prefetch(&written[index..written.len().min(index + GROUP)]);
+                }
                 put(&written[index].record, row)
             })
         })

@@ -93,7 +93,7 @@ impl TableEncoder<'_> {
     /// Finds the record that a patch updates or removes.
     fn old_row(&self, hash: KeyHash) -> Result<OldRow<'_>, SectionError> {
         // The record was there when the change was found, so only a damaged file can hide it.
-        let (_, row) = self.table.locate_hash(hash).ok_or(WireError::DamagedRow)?;
+        let (_, row) = self.table.locate_unread(hash).ok_or(WireError::DamagedRow)?;
         if row.lacks_plain_form() {
             let mut message = Vec::new();
             row.with_record(|record| gather(record, &mut message))?;

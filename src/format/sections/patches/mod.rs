@@ -17,7 +17,7 @@ use super::packed::UnpackedRow;
 use super::rows::RowWidth;
 use crate::identifiers::{KeyHash, KeySeed};
 use crate::segment::Words;
-use crate::wire::{KeyPlan, StructReader, words_behind};
+use crate::wire::{KeyPlan, StructReader, prefetch_rows, words_behind};
 use decode::Decoder;
 use encode::Encoder;
 use names::{Action, Name, Naming};
@@ -64,10 +64,15 @@ pub fn write_patches(
     let mut outputs = Outputs::default();
     let (naming, order) = names::write(keys, patches, &mut outputs)?;
     let mut expanded_words = patches.len() as u64;
-    for patch in order.into_iter().map(|at| &patches[at]) {
-        if let Some(new) = patch.new {
-            expanded_words += width.words() + words_behind(new)?;
-            Encoder(&mut outputs).record(width, patch.old, new)?;
+    for group in order.chunks(GROUP) {
+        // In the order of their names, the records lie anywhere in memory.
+        let group = group.iter().map(|at| &patches[*at]);
+        prefetch_rows(group.clone().flat_map(|patch| patch.old.into_iter().chain(patch.new)));
+        for patch in group {
+            if let Some(new) = patch.new {
+                expanded_words += width.words() + words_behind(new)?;
+                Encoder(&mut outputs).record(width, patch.old, new)?;
+            }
         }
     }
     let streams = outputs.into_streams();
