@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 use std::io::{self, BufWriter, StdoutLock, Write};
-use std::sync::OnceLock;
+use std::sync::{LazyLock, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
@@ -88,10 +88,15 @@ pub(crate) fn write_to_stderr(text: &str) {
 /// Hides the secrets in a message, which may quote the arguments and variables of this process.
 #[must_use]
 pub fn redacted(text: &str) -> String {
-    let variables =
-        std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"HOLLOWCAST_"));
-    let given = std::env::args_os().chain(variables.map(|(_, value)| value));
-    hollowcast::internal::error::redact_quoted(text, given.map(|value| value.to_string_lossy().into_owned()))
+    // A command with many files has many notes. Secrets of one word are found without knowing the values.
+    static PHRASES: LazyLock<Vec<String>> = LazyLock::new(|| {
+        let variables =
+            std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"HOLLOWCAST_"));
+        let given = std::env::args_os().chain(variables.map(|(_, value)| value));
+        let given = given.map(|value| value.to_string_lossy().into_owned());
+        given.filter(|value| value.contains(|letter: char| letter.is_whitespace() || letter == '"')).collect()
+    });
+    hollowcast::internal::error::redact_quoted(text, PHRASES.iter().cloned())
 }
 
 /// Prints one JSON value and a line break.
