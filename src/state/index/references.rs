@@ -5,8 +5,11 @@
 
 use std::sync::Arc;
 
+use hashbrown::HashMap;
+
 use super::Index;
 use super::field::layout_of;
+use super::numbers::Hit;
 use super::tracking::Tracked;
 use crate::schema::{Schema, TypeIndex};
 use crate::state::packed::PackedRow;
@@ -75,7 +78,7 @@ impl ReferenceKeys {
 }
 
 impl Table {
-    /// Replaces `key` by the bytes under which a reference index knows `row`. After an error, it is empty.
+    /// Replaces `key` by the bytes under which a reference index knows `row`.
     pub(super) fn read_key(&self, row: Row<'_>, key: &mut Vec<u8>) -> Result<(), RowError> {
         key.clear();
         row.with_key(|record| -> Result<(), RowError> {
@@ -88,5 +91,25 @@ impl Index {
     /// Returns the keys of a reference index.
     pub(super) fn reference_keys(&self) -> &ReferenceKeys {
         self.plan.references.as_ref().expect("only reference indexes are asked")
+    }
+
+    /// Returns the rows that refer to each damaged row of `targets`, by the identity of that row.
+    ///
+    /// A damaged row cannot tell its key, but a lookup by that key still arrives at it. So this looks up all keys of
+    /// the reference index, which is only necessary until the consumer has loaded the rows anew.
+    #[cold]
+    pub(super) fn referrers_of_damaged_rows(&self, targets: &Table) -> HashMap<(usize, u32), Vec<Hit<'_>>> {
+        let (mut found, mut key) = (HashMap::<_, Vec<_>>::new(), Vec::new());
+        for run in &self.runs {
+            for group in run.buckets.groups(0..run.buckets.len()) {
+                if let Some(target) = targets.get_bytes(group.key)
+                    && targets.read_key(target, &mut key).is_err()
+                {
+                    let numbers = group.rows.iter().map(|row| run.first_row + u32::from_le_bytes(*row));
+                    found.entry(target.identity()).or_default().extend(numbers.filter_map(|it| self.hit(it)));
+                }
+            }
+        }
+        found
     }
 }

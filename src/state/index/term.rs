@@ -13,6 +13,7 @@ use super::run::Run;
 use super::scan::Scan;
 use crate::format::sections::index::KeyOrder;
 use crate::state::Row;
+use crate::state::packed::PackedRow;
 
 pub(super) type Hits<'s> = Box<dyn DoubleEndedIterator<Item = Hit<'s>> + Send + Sync + 's>;
 
@@ -90,11 +91,15 @@ impl<'s> Term<'s> {
         let own = (0..ranges.len()).flat_map(move |at| index.hits(&ranges[at], within.as_ref()));
         let (mut hits, mut table) = (each_once(own, index.plan.is_repeated), &*index.table);
         for step in &index.via {
-            let mut key = Vec::new();
+            let (mut key, mut of_damaged) = (Vec::new(), None);
             let referring = hits.flat_map(move |hit| {
-                // A damaged row leaves the key empty, which no record refers to. Its consumer then loads the rows anew.
-                let _ = table.read_key(hit.row, &mut key);
-                step.numbers(&key).into_numbers().filter_map(move |number| step.hit(number))
+                let numbers = if table.read_key(hit.row, &mut key).is_ok() {
+                    step.numbers(&key)
+                } else {
+                    let all = of_damaged.get_or_insert_with(|| step.referrers_of_damaged_rows(table));
+                    Numbers::collected(all.get(&hit.row.identity()).into_iter().flatten().copied())
+                };
+                numbers.into_numbers().filter_map(move |number| step.hit(number))
             });
             (hits, table) = (each_once(referring, step.plan.is_repeated), &*step.table);
         }

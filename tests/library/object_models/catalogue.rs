@@ -85,7 +85,7 @@ pub(super) struct Catalogue {
     pub(super) packages: BTreeMap<u32, Package>,
 }
 
-pub(super) fn reference(
+pub(crate) fn reference(
     name: &str,
     ordinal: u16,
     value_type: DeclaredType,

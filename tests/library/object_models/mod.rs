@@ -15,6 +15,7 @@ use hollowcast::{Producer, Version};
 use crate::rules::fixture::{Events, Fixture};
 use crate::support::packing::packed;
 use crate::support::waiting::until;
+pub(crate) use catalogue::reference;
 use catalogue::{Catalogue, Dice, schema, with_indexes};
 
 /// Publishes a small catalogue as version 1.

@@ -4,6 +4,8 @@ mod files;
 mod in_memory;
 mod late_keys;
 mod memory;
+#[cfg(feature = "serde")]
+mod paths;
 mod restarts;
 mod snapshots;
 mod texts;
