@@ -36,7 +36,7 @@ func (s *State) tracking(typeName string) *tracking {
 
 // DeepChangesSince is like [Table.ChangesSince], and also lists each record from which references lead to an added,
 // removed or changed record. Such a record counts as [Changed], even if its fields are equal. So do all records if the
-// schemas of the two states have different references.
+// schemas of the two states have different references or logical types.
 //
 // old may be any state, or nil. The error is [ErrInvalid] unless this state has [TrackReferences] for the type.
 func (s *State) DeepChangesSince(old *State, typeName string) (iter.Seq[Change[Record]], error) {

@@ -64,8 +64,8 @@ impl StateChange {
     /// added, removed or changed, over any number of steps.
     ///
     /// This costs the changes of all types that the references reach, and a lookup for each record on the way back. If
-    /// the states have different references, for example after a new one was added to the schema, all records count as
-    /// changed.
+    /// these types differ in their references or logical types, for example after a new reference was added to the
+    /// schema, all records count as changed.
     ///
     /// # Errors
     /// As [`StateChange::keys`], and `Invalid` unless the consumer of `state`

@@ -116,7 +116,7 @@ impl Indexer {
             let (pairs, type_name) = (declared.references(state), declared.type_name.clone());
             let indexes: Result<Vec<_>, _> = pairs.iter().map(&mut shared).collect();
             let indexes = indexes.map_err(|problem| problem.of_tracked(&type_name))?;
-            tracked.push(Tracked { type_name, hash: hash_of(state.schema(), &pairs), indexes });
+            tracked.push(Tracked { hash: hash_of(state.schema(), &type_name, &pairs), type_name, indexes });
         }
         Ok(References { indexes: built.into(), tracked: tracked.into() })
     }

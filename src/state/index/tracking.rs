@@ -26,7 +26,7 @@ pub(super) struct TrackedType {
 #[derive(Debug)]
 pub(crate) struct Tracked {
     pub(super) type_name: String,
-    /// Names the tracked references, and not their places in a record.
+    /// Names the tracked references and the logical types that they reach, and not their places in a record.
     pub(super) hash: ContentHash,
     /// One for each pair of referring and referenced type.
     pub(super) indexes: Vec<Arc<Index>>,
@@ -78,7 +78,10 @@ fn find_reference(schema: &Schema, name: &str) -> Option<(TypeIndex, Vec<usize>)
 }
 
 /// Names some references by their fields and the keys of their targets, whose bytes a walk compares across states.
-pub(super) fn hash_of(schema: &Schema, pairs: &[ReferenceKeys]) -> ContentHash {
+///
+/// It also names the logical types in all records that they reach. Another unit changes a value without changing its
+/// bytes, and the logical type of a key decides which spellings lead to it.
+pub(super) fn hash_of(schema: &Schema, type_name: &str, pairs: &[ReferenceKeys]) -> ContentHash {
     let describe = |keys: &ReferenceKeys| {
         let fields = keys.plan.describe(schema, |_, field, _| field.name.clone());
         let target = schema.record_type(keys.plan.held()[0].target);
@@ -87,6 +90,20 @@ pub(super) fn hash_of(schema: &Schema, pairs: &[ReferenceKeys]) -> ContentHash {
         format!("{} {fields} {} {key:?}\n", schema.record_type(keys.source).name, target.name)
     };
     let mut lines: Vec<_> = pairs.iter().map(describe).collect();
+    let types =
+        schema.find_type(type_name).into_iter().chain(pairs.iter().map(|keys| keys.plan.held()[0].target));
+    let mut pending: Vec<_> = types.map(|index| schema.record_type(index).structure).collect();
+    let mut seen = HashSet::new();
+    while let Some(structure) = pending.pop() {
+        let parent = schema.structure(structure);
+        if seen.insert(structure) {
+            for field in &parent.fields {
+                let label = schema.logical(parent, field);
+                lines.extend(label.map(|label| format!("{}.{} {label}\n", parent.name, field.name)));
+                pending.extend(field.innermost_struct());
+            }
+        }
+    }
     lines.sort_unstable();
     ContentHash::of(lines.concat().as_bytes())
 }

@@ -258,8 +258,8 @@ public final class State {
 
     /**
      * Like {@link #changesSince}, and also lists each record from which references lead to an added, removed or changed
-     * record. It counts as changed, although its own fields are equal. If the two states track different references, as
-     * after a change of the schema, all records count as changed.
+     * record. It counts as changed, although its own fields are equal. If the two states track different references or
+     * logical types, as after a change of the schema, all records count as changed.
      *
      * @throws IllegalArgumentException also if the builder of this state has no {@link ConsumerBuilder#trackReferences}
      *     for the type
