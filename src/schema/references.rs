@@ -10,12 +10,31 @@ use super::model::{FieldPath, RecordType, Schema, StructIndex, Type};
 impl Schema {
     /// Finds the key fields of `target` in the struct `holder`, in key order; `None` if one is missing or has another type.
     pub(crate) fn held_key(&self, holder: StructIndex, target: &RecordType) -> Option<Vec<FieldPath>> {
-        let held = target.key.iter().map(|key| {
-            let path = self.find_field(holder, &self.declared_path(target.structure, key)).ok()?;
-            let (held, key) = (self.field(holder, &path), self.field(target.structure, key));
-            (held.value_type() == key.value_type()).then_some(path)
-        });
-        held.collect()
+        target.key.iter().map(|key| self.held_field(holder, target, key).ok()).collect()
+    }
+
+    /// Finds one key field of `target` in the struct `holder`. The error says what the struct has instead.
+    fn held_field(
+        &self,
+        holder: StructIndex,
+        target: &RecordType,
+        key: &FieldPath,
+    ) -> Result<FieldPath, String> {
+        let name = self.path_name(target.structure, key);
+        let path = self.find_field(holder, &self.declared_path(target.structure, key));
+        let path = path.map_err(|_| format!("it lacks `{name}`"))?;
+        let held = self.field(holder, &path);
+        match (held.value_type(), self.field(target.structure, key).value_type()) {
+            (held, key) if held == key => Ok(path),
+            (Some(held), Some(key)) => {
+                Err(format!("its `{name}` is {}, and not {}", self.type_name(held), self.type_name(key)))
+            }
+            _ if held.inner_struct().and_then(|group| self.optional_value(group)).is_some() => Err(format!(
+                "its `{name}` is optional, which a key is not. Inferred numbers and bools always are optional, \
+                 so write a schema file, or give both columns the type Text"
+            )),
+            _ => Err(format!("its `{name}` is a group")),
+        }
     }
 }
 
@@ -36,15 +55,19 @@ pub(super) fn check(schema: &Schema) -> Result<(), SchemaError> {
     Ok(())
 }
 
-fn problem_of(schema: &Schema, target: &RecordType, holder: &Type) -> Option<&'static str> {
-    match (target.key.as_slice(), holder) {
-        ([], _) => Some("which has no key; give this type a key or remove the reference"),
-        ([key], _) if schema.field(target.structure, key).value_type() == Some(holder) => None,
-        ([_], _) => Some("whose key has another type; give the field the type of the key"),
-        (_, Type::Struct(holder)) if schema.held_key(*holder, target).is_some() => None,
-        (_, Type::Struct(_)) => {
-            Some("whose key has several fields; give the struct a field of the same name and type for each")
+fn problem_of(schema: &Schema, target: &RecordType, holder: &Type) -> Option<String> {
+    let problem = match (target.key.as_slice(), holder) {
+        ([], _) => "which has no key; give this type a key or remove the reference",
+        ([key], _) if schema.field(target.structure, key).value_type() == Some(holder) => return None,
+        ([_], _) => "whose key has another type; give the field the type of the key",
+        (keys, Type::Struct(holder)) => {
+            let misfit = keys.iter().find_map(|key| schema.held_field(*holder, target, key).err())?;
+            return Some(format!(
+                "whose key has several fields, so the struct needs a field of the same name and type for each; \
+                 {misfit}"
+            ));
         }
-        _ => Some("whose key has several fields; use a struct that holds them"),
-    }
+        _ => "whose key has several fields; use a struct that holds them",
+    };
+    Some(problem.to_owned())
 }

@@ -237,9 +237,9 @@ fn references_have_the_type_of_the_key() {
     says(&to(&[], T::UInt32).unwrap_err(), &["no key"]);
     says(&to(&["id", "name"], T::UInt32).unwrap_err(), &["several fields"]);
     assert!(to(&["name", "id"], T::Struct("Pair".into())).is_ok(), "the order of the fields does not count");
-    for other in ["Lacking", "Otherwise"] {
+    for (other, reason) in [("Lacking", "it lacks `name`"), ("Otherwise", "`id` is UInt64, and not UInt32")] {
         let refused = to(&["id", "name"], T::Struct(other.into())).unwrap_err();
-        says(&refused, &["a field of the same name and type for each"]);
+        says(&refused, &["a field of the same name and type for each", reason]);
     }
 }
 

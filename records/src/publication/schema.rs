@@ -199,7 +199,8 @@ impl SchemaSearch<'_> {
                 *schema = Some(inference.schema);
             }
         }
-        let nothing = || OptionsError("the dataset has no version to delete from".to_owned());
+        let nothing =
+            || OptionsError("the dataset has no version to change; publish its records first".to_owned());
         let schema = parts.join()?.ok_or_else(nothing)?;
         for (input, _) in shapes {
             rounding_notes(input, self.options, &schema, self.stored)?

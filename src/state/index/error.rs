@@ -65,6 +65,11 @@ pub(super) enum Problem {
     #[error("`{path}` is no number, bool, enum, text or data; name a field that holds such values")]
     NoValue { path: String },
     #[error(
+        "`{path}` leads nowhere, because `{field}` is no reference; \
+         declare the reference when you publish the dataset, or correct the path"
+    )]
+    NoReference { field: String, path: String },
+    #[error(
         "only a hash or sorted index can have `{path}`, which follows a reference or stands for words; \
          declare one of these"
     )]

@@ -32,7 +32,15 @@ impl IndexedPaths {
         };
         let fields = all.iter().map(|legs| {
             let structure = schema.record_type(find_type(&legs.type_name)?).structure;
-            IndexField::new(schema, structure, legs.field)?.at_end_of(legs)
+            let field = IndexField::new(schema, structure, legs.field).map_err(|problem| {
+                let mut beginnings = legs.field.match_indices('.').map(|(dot, _)| &legs.field[..dot]);
+                let value = beginnings.find(|path| IndexField::new(schema, structure, path).is_ok());
+                value.map_or(problem, |value| Problem::NoReference {
+                    field: format!("{}.{value}", legs.type_name),
+                    path: legs.field.to_owned(),
+                })
+            });
+            field?.at_end_of(legs)
         });
         let fields = fields.collect::<Result<Vec<_>, Problem>>()?;
         check(definition, &all, is_interval)?;

@@ -26,6 +26,8 @@ async fn a_declaration_that_cannot_work_fails_the_start() {
     let refused: Vec<(ConsumerBuilder, &str)> = vec![
         (hash(&path(9)), "follows more than 8 references"),
         (hash("source.maintainer.nmae"), "`Maintainer` has no field `nmae`"),
+        (hash("size.name"), "`size.name` leads nowhere, because `Package.size` is no reference"),
+        (hash("source.maintainer.name.first"), "because `Maintainer.name` is no reference"),
         (hash("source.maintainer.name size"), "declare an index for each"),
         (hash("source.maintainer.name source.uploaders.name"), "the same references"),
         (hash("summary:words size"), "`summary:words` must be the only field"),
