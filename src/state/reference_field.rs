@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use crate::schema::{FieldKind, Schema, Type, TypeIndex};
-use crate::wire::{ReferencePlan, StructReader, WireError};
+use crate::wire::{KeyPlan, ReferencePlan, StructReader, WireError};
 
 /// The most structs and groups of a type that are searched for references. Structs that share others have many paths.
 const MOST_PLACES: usize = 1000;
@@ -17,7 +17,10 @@ pub struct ReferenceField {
     pub target: TypeIndex,
     /// The pointer of the record that leads to the field, unless that lies in the row.
     pub pointer: Option<u16>,
+    /// Whether the field lacks the logical type of the target's only key field, so that it may spell a key differently.
+    pub may_spell_differently: bool,
     keys: ReferencePlan,
+    target_keys: KeyPlan,
 }
 
 impl ReferenceField {
@@ -71,7 +74,22 @@ impl ReferenceField {
                 }
             }
         }
-        Some(Self { name, target: keys.held()[0].target, pointer, keys })
+        let (target, (last, before)) = (keys.held()[0].target, positions.split_last()?);
+        let root = schema.structure(schema.record_type(record_type).structure);
+        let holder = before
+            .iter()
+            .try_fold(root, |parent, at| Some(schema.structure(parent.fields[*at].innermost_struct()?)))?;
+        let (target_keys, own) =
+            (KeyPlan::new(schema, target), schema.logical(holder, &holder.fields[*last]));
+        let labels: Vec<_> = target_keys.logicals().collect();
+        let may_spell_differently = matches!(labels[..], [Some(label)] if own != Some(label));
+        Some(Self { name, target, pointer, may_spell_differently, keys, target_keys })
+    }
+
+    /// Tells whether the bytes that the field holds stand for `key`, in any spelling.
+    #[must_use]
+    pub fn is_key(&self, held: &[u8], key: &[u8]) -> bool {
+        held == key || self.target_keys.respelled(held).as_deref() == Some(key)
     }
 
     /// Passes the bytes of each key in `record` to `each`. Null references have none.

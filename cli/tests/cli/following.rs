@@ -1,9 +1,10 @@
 //! Filters and pages that follow references.
 
-use hollowcast::consumer::Memory;
+use hollowcast::consumer::{Memory, StateChange};
 use hollowcast::state::IndexDefinition;
 use hollowcast::{Consumer, Dataset};
 use hollowcast_records::filter::{Condition, Query};
+use serde_json::json;
 
 use crate::support::{RunResult, Sandbox};
 
@@ -85,6 +86,7 @@ fn a_mistake_behind_a_reference_names_the_whole_path() {
     let sandbox = orders();
     for (line, error) in [
         ("shop.owner.nam=Ada", "Order has no field shop.owner.nam; did you mean shop.owner.name?"),
+        ("shop.floor.name=x", "Order has no field shop.floor.name; shop.floor is no reference"),
         ("shop.owner.born=old", "shop.owner.born has the type"),
         ("shop.floor>2", "shop.floor>2: "),
         (
@@ -99,6 +101,101 @@ fn a_mistake_behind_a_reference_names_the_whole_path() {
         find(&sandbox, line).fails(2, &[error]);
     }
     sandbox.run("rules", &["--require", "Order:shop.city!=null"]).fails(2, &["only a filter can follow"]);
+}
+
+/// Publishes two types from JSON lines, with a reference from `Trip` to `Stop`.
+fn trips(stops: &str, trips: &str, options: &str) -> (Sandbox, RunResult) {
+    let sandbox = Sandbox::new();
+    let files = [("Stop", stops), ("Trip", trips)]
+        .map(|(name, lines)| format!("{name}={}", sandbox.file(&format!("{name}.jsonl"), lines).display()));
+    let options = options.split_whitespace().chain(["--key=Trip=id"]);
+    let result = sandbox.run("publish", &files.iter().map(String::as_str).chain(options).collect::<Vec<_>>());
+    (sandbox, result)
+}
+
+/// A path behind `key` or `value` was taken for the key of an entry, so it found nothing.
+#[test]
+fn a_filter_follows_the_references_in_a_map() {
+    let (sandbox, published) = trips(
+        "{\"id\":\"a\",\"name\":\"Ulm\"}\n{\"id\":\"b.c\",\"name\":\"Bonn\"}",
+        "{\"id\":1,\"next\":{\"a\":\"b.c\"}}\n{\"id\":2,\"next\":{\"b.c\":\"a\"}}",
+        "--key=Stop=id --column=Trip=next=map --reference=Trip.next.key=Stop --reference=Trip.next.value=Stop",
+    );
+    published.succeeds();
+    let find = |filter| sandbox.run("find", &[filter, "--type=Trip", "--select=id"]);
+    for (filter, id) in [("next.key.name=Ulm", 1), ("next.value.name=Ulm", 2), ("next.b.c=a", 2)] {
+        assert_eq!(find(filter).succeeds().lines(), [json!({"id": id})], "{filter}");
+    }
+    find("next.a.name=Bonn").fails(2, &["expected `value` instead of the key of the map"]);
+    find("next.value.nam=Ulm").fails(2, &["did you mean next.value.name?"]);
+}
+
+#[test]
+fn a_composite_reference_with_an_inferred_number_is_refused_with_advice_that_works() {
+    let (stop, trip) = (r#"{"line":"U2","at":7,"name":"Zoo"}"#, r#"{"id":1,"to":{"line":"U2","at":7}}"#);
+    let options = "--key=Stop=line,at --reference=Trip.to=Stop";
+    let (_sandbox, refused) = trips(stop, trip, options);
+    refused.fails(2, &["its `at` is optional", "give both columns the type Text"]);
+    let (sandbox, published) =
+        trips(stop, trip, &format!("{options} --column=Stop=at=Text --column=Trip=to.at=Text"));
+    published.succeeds();
+    assert_eq!(sandbox.run("find", &["to.name=Zoo", "--type=Trip"]).succeeds().lines().len(), 1);
+}
+
+#[test]
+fn a_composite_reference_equals_its_key_in_any_spelling() {
+    let (sandbox, published) = trips(
+        r#"{"line":"U2","host":"2001:db8::1"}"#,
+        r#"{"id":1,"to":{"line":"U2","host":"2001:DB8:0::1"}}"#,
+        "--key=Stop=line,host --column=Stop=host=ip --reference=Trip.to=Stop",
+    );
+    published.succeeds();
+    for (filter, matches) in [("to=U2,2001:db8::1", 1), ("to=U2,2001:db8::2", 0)] {
+        assert_eq!(sandbox.run("find", &[filter, "--type=Trip"]).succeeds().lines().len(), matches);
+    }
+}
+
+#[cfg(feature = "services")]
+#[test]
+fn the_link_to_the_referring_records_finds_every_spelling_of_the_key() {
+    let (sandbox, published) = trips(
+        r#"{"host":"2001:db8::1"}"#,
+        r#"{"id":1,"to":"2001:DB8:0::1"}"#,
+        "--key=Stop=host --column=Stop=host=ip --reference=Trip.to=Stop",
+    );
+    published.succeeds();
+    let mut command = sandbox.command("serve");
+    let service =
+        crate::support::service::Service::spawn(&sandbox, "serve", command.arg("--listen=127.0.0.1:0"));
+    service.answers("/api/airports/Stop/2001:db8::1", "host");
+    let page = service.get("/airports/Stop/2001:db8::1");
+    let search =
+        page.split_once("\">Trip by to</a>").unwrap().0.rsplit('"').next().unwrap().replace("&amp;", "&");
+    let found = service.get(&format!("/api{search}&select=id"));
+    assert!(found.contains(r#""records":[{"id":1}]"#), "{found}");
+}
+
+/// No stored byte changes, but a program reads another duration, or a reference begins to lead to a record.
+#[tokio::test]
+async fn a_new_logical_type_behind_a_reference_is_a_deep_change() {
+    let (stop, trip) = (r#"{"host":"2001:db8::1","wait":3}"#, r#"{"id":1,"to":"2001:DB8:0::1"}"#);
+    let (sandbox, published) = trips(stop, trip, "--key=Stop=host --reference=Trip.to=Stop");
+    published.succeeds();
+    let dataset = Dataset::open(sandbox.dataset().to_str().unwrap()).unwrap();
+    let consumer = Consumer::builder(&dataset).memory(Memory::Heap).track_references("Trip");
+    let consumer = Box::pin(consumer.start()).await.unwrap();
+    let stops = format!("Stop={}", sandbox.file("Stop.jsonl", stop).display());
+    for options in [
+        "--column=host=ip",
+        "--column=wait=duration(s)",
+        "--column=wait=duration(ms) --column=host=ip --drop-type=Stop --key=Stop=host",
+    ] {
+        let previous = consumer.state();
+        sandbox.run("publish", &options.split(' ').chain([&*stops]).collect::<Vec<_>>()).succeeds();
+        consumer.refresh().await.unwrap();
+        let change = StateChange { previous, state: consumer.state() };
+        assert_eq!(change.deep_keys("Trip").unwrap().changed.len(), 1, "{options}");
+    }
 }
 
 #[tokio::test]

@@ -25,7 +25,7 @@ pub enum FilterError {
         expected: &'static str,
     },
     /// The type has no such field.
-    #[error("{type_name} has no field {path}; {}", advice(.similar.as_deref(), .known))]
+    #[error("{type_name} has no field {path}; {}", advice(.similar.as_deref(), .end.as_deref(), .known))]
     UnknownField {
         /// The record type.
         type_name: String,
@@ -33,6 +33,8 @@ pub enum FilterError {
         path: String,
         /// The path that was probably meant.
         similar: Option<String>,
+        /// The beginning of the path, if that is a field behind which no path can go on.
+        end: Option<String>,
         /// The paths of the fields at the place where the path went wrong.
         known: Vec<String>,
     },
@@ -78,8 +80,14 @@ pub enum FilterError {
     },
 }
 
-fn advice(similar: Option<&str>, known: &[String]) -> String {
-    similar.map_or_else(|| format!("it has {}", known.join(", ")), |path| format!("did you mean {path}?"))
+fn advice(similar: Option<&str>, end: Option<&str>, known: &[String]) -> String {
+    match (similar, end) {
+        (Some(path), _) => format!("did you mean {path}?"),
+        (None, Some(end)) => format!(
+            "{end} is no reference, so declare the reference when you publish the dataset, or correct the path"
+        ),
+        (None, None) => format!("it has {}", known.join(", ")),
+    }
 }
 
 impl Classify for FilterError {

@@ -45,14 +45,14 @@ impl Way {
         Ok(Self { schema: Arc::clone(state.schema()), steps: steps.collect::<Result<_, _>>()? })
     }
 
-    /// Tells whether a field holds the bytes of this key.
+    /// Tells whether a field holds this key.
     pub(super) fn has_key(
         &self,
         field: &ReferenceField,
         record: StructReader<'_>,
         key: &[u8],
     ) -> Result<bool, WireError> {
-        self.any_key(field, record, |held| Ok(held == key))
+        self.any_key(field, record, |held| Ok(field.is_key(held, key)))
     }
 
     /// Tells whether the references of `record` lead to one that passes `test`. Null and dangling ones lead nowhere.

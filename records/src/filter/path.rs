@@ -93,8 +93,17 @@ impl<'s> Path<'s> {
             path.names.push(name);
             path.steps.push((parent, field));
             path.steps.extend(optional_value(schema, field));
-            let Some((inner, behind)) = inner_struct(schema, field).zip(behind.strip_prefix('.')) else {
-                return Ok(path);
+            let Some(behind) = behind.strip_prefix('.') else { return Ok(path) };
+            // Otherwise the field is a reference, which the caller may follow.
+            let Some(inner) = inner_struct(schema, field) else {
+                return Err(match path.keys[..] {
+                    [] => unknown(first, parent, text, rest),
+                    _ => FilterError::Malformed {
+                        text: text.to_owned(),
+                        expected: "`value` instead of the key of the map, because a filter can only follow the \
+                                   references of all its entries",
+                    },
+                });
             };
             (parent, rest) = (schema.structure(inner), behind);
         }
@@ -187,8 +196,7 @@ fn split_key<'p>(schema: &Schema, entry: &StructDefinition, path: &'p str) -> (&
     let value = &entry.fields[1];
     let leads_on = |dot: &usize| {
         let has_field = |inner| first_field(schema, schema.structure(inner), &path[dot + 1..]).is_some();
-        schema.logical(entry, value) == Some(&Logical::Map)
-            || inner_struct(schema, value).is_some_and(has_field)
+        schema.logical(entry, value) == Some(&Logical::Map) || structs_behind(schema, value).any(has_field)
     };
     path.split_at(path.match_indices('.').map(|(dot, _)| dot).find(leads_on).unwrap_or(path.len()))
 }
@@ -203,7 +211,7 @@ fn first_field<'s, 'p>(
     let in_schema = parent.fields.iter().map(|field| (field, field.name.as_str()));
     let found = in_files.chain(in_schema).filter_map(|(field, name)| {
         let rest = path.strip_prefix(name)?;
-        (rest.is_empty() || rest.starts_with('.') && inner_struct(schema, field).is_some())
+        (rest.is_empty() || rest.starts_with('.') && structs_behind(schema, field).next().is_some())
             .then_some((field, rest))
     });
     found.min_by_key(|(_, rest)| rest.len())
@@ -218,6 +226,13 @@ fn optional_value<'s>(schema: &'s Schema, field: &Field) -> Option<(&'s StructDe
 /// Returns the struct or group in which a path continues behind the name of `field`.
 fn inner_struct(schema: &Schema, field: &Field) -> Option<StructIndex> {
     held_struct(optional_value(schema, field).map_or(field, |(_, value)| value))
+}
+
+/// Returns the struct or group of `field`, and that of the type to which it refers.
+fn structs_behind(schema: &Schema, field: &Field) -> impl Iterator<Item = StructIndex> + use<> {
+    let value = optional_value(schema, field).map_or(field, |(_, value)| value);
+    let target = value.references.as_ref().and_then(|name| schema.find_type(name));
+    held_struct(value).into_iter().chain(target.map(|target| schema.record_type(target).structure))
 }
 
 fn held_struct(field: &Field) -> Option<StructIndex> {
@@ -244,6 +259,7 @@ fn unknown(record: &RecordType, parent: &StructDefinition, path: &str, rest: &st
         type_name: record.name.clone(),
         path: path.to_owned(),
         similar: similar.map(|(_, name)| format!("{before}{name}{behind}")),
+        end: names.clone().any(|name| name == wrong).then(|| format!("{before}{wrong}")),
         known: names.map(|name| format!("{before}{name}")).collect(),
     }
 }

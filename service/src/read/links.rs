@@ -44,7 +44,8 @@ impl View {
     pub(crate) fn links(&self, type_name: &str, key: &str) -> Result<Links, ReadError> {
         let (state, (plan, table)) = (self.state(), self.version.find(type_name)?);
         let (schema, key, mut links) = (state.schema(), plan.key(key)?, Links::default());
-        if let Some(row) = table.get_bytes(&key) {
+        let row = table.get_bytes(&key);
+        if let Some(row) = row {
             for field in ReferenceField::all(schema, plan.index) {
                 let target = self.version.plan(field.target);
                 let is_missing =
@@ -73,8 +74,12 @@ impl View {
             let fields = ReferenceField::all(schema, TypeIndex(index)).into_iter();
             links.referrers.extend(fields.filter(|field| field.target == plan.index).map(|field| {
                 let (operator, value) = (Operator::Equal, plan.key_text(&key));
-                let filter =
-                    Condition { field: field.name.clone(), operator, value, is_quoted: true }.to_string();
+                // Only a filter that follows the reference finds all spellings of the key.
+                let path = match field.may_spell_differently && row.is_some() {
+                    true => format!("{}.{}", field.name, schema.key_names(plan.index)[0]),
+                    false => field.name.clone(),
+                };
+                let filter = Condition { field: path, operator, value, is_quoted: true }.to_string();
                 Referrers { field: field.name, type_name: other.name.clone(), filter }
             }));
         }
