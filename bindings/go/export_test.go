@@ -42,6 +42,13 @@ func PlainShards(table *Table) (names []string) {
 	return names
 }
 
+// CutPackedRows damages all packed rows of a table, by letting them end beyond their section.
+func CutPackedRows(table *Table) {
+	for _, shard := range table.parts[:table.shards] {
+		shard.first.file.packed.rows = shard.first.file.packed.rows[:1]
+	}
+}
+
 // FirstShard returns the name of the file of the first shard.
 func FirstShard(table *Table) string { return table.parts[0].first.file.name }
 

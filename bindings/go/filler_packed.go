@@ -26,8 +26,7 @@ func (p *plan) runPacked(r Record, target reflect.Value) error {
 	f.section, f.row, f.budget = r.file, unpacker{packedRows: r.file.packed, bit: bit}, wordCost*mostRowWords
 	err := f.packedStruct(p, field, size, destinationOf(target), true)
 	if f.budget < 0 || f.row.bit > 8*uint64(len(f.row.rows)) {
-		err = &failure{ErrCorrupt, "hollowcast: a packed row of " + r.layout.name + " in " + r.file.name +
-			" is damaged; stop the program, and empty its state directory"}
+		err = r.damage()
 	}
 	runtime.KeepAlive(r.file)
 	f.section, f.row.packedRows = nil, nil
@@ -35,6 +34,12 @@ func (p *plan) runPacked(r Record, target reflect.Value) error {
 	f.unpacked.file.bytes = f.unpacked.file.bytes[:0]
 	f.finish()
 	return err
+}
+
+// damage returns the error for a packed record that cannot be read.
+func (r Record) damage() error {
+	return &failure{ErrCorrupt, "hollowcast: a packed row of " + r.layout.name + " in " + r.file.name +
+		" is damaged; stop the program, and empty its state directory"}
 }
 
 // spend takes words from the budget, and tells whether the row can still be sound.

@@ -74,7 +74,7 @@ func (x *Index) Backward() *Index {
 func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		if keys, ok := x.startingWith(values, nil); ok {
-			x.findBetween(keys, yield)
+			x.findBetween(keys, nil, yield)
 		}
 	}
 }
@@ -87,7 +87,7 @@ func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 func (x *Index) Range(from, to []any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		if keys, ok := x.between(from, to, nil); ok {
-			x.findBetween(keys, yield)
+			x.findBetween(keys, nil, yield)
 		}
 	}
 }
@@ -228,7 +228,7 @@ func (x *Index) find(values []any, problem *error, yield func(Record) bool) {
 	switch wanted, ok := x.equal(buffer[:0], values, problem); {
 	case !ok:
 	case x.via != nil || wanted.isPrefix || x.isBackward:
-		x.findBetween(wanted.span(), yield)
+		x.findBetween(wanted.span(), problem, yield)
 	case x.isSorted:
 		x.findSorted(wanted.bytes, receiver{records: yield})
 	default:
@@ -236,11 +236,11 @@ func (x *Index) find(values []any, problem *error, yield func(Record) bool) {
 	}
 }
 
-func (x *Index) findBetween(keys span, yield func(Record) bool) {
-	if x.via != nil {
-		x.walk([]span{keys}, func(record Record, _ int) bool { return yield(record) })
-	} else {
+func (x *Index) findBetween(keys span, problem *error, yield func(Record) bool) {
+	if x.via == nil {
 		x.scan(&keys, receiver{records: yield})
+	} else if err := x.walk([]span{keys}, func(record Record, _ int) bool { return yield(record) }); err != nil {
+		raise(err, problem)
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 // Each method returns a new search, so you can keep one and continue it in several ways, also concurrently. Values have
 // the forms of a search in an [Index], and a malformed key finds nothing. Where an Index would panic, and for a
 // malformed bound or cursor, [Search.Count] and [Search.All] return [ErrInvalid].
+//
+// If a path leads through a damaged packed row, they return [ErrCorrupt], which an Index panics with.
 type Search[T any] struct {
 	query
 	read func(Record) (T, error)
@@ -190,7 +192,7 @@ func (s Search[T]) Count() (int, error) {
 	if s.err != nil {
 		return 0, s.err
 	}
-	return s.count(), nil
+	return s.count()
 }
 
 // All iterates over the matches, in no particular order unless the search has one. It finds them as they are asked for,
@@ -201,7 +203,7 @@ func (s Search[T]) All() iter.Seq2[T, error] {
 		if err == nil && s.order != nil {
 			err = s.visitInOrder(visit)
 		} else if err == nil {
-			s.visit(visit)
+			err = s.visit(visit)
 		}
 		if err != nil {
 			yield(*new(T), err)

@@ -40,9 +40,9 @@ func (q *query) visitInOrder(yield visitor) error {
 			"to order by it, add a condition on it, such as StartingWith(%[1]q)", q.order.name)
 	}
 	spans = q.behindCursor(spans)
-	allowed := intersect(others)
-	if len(allowed) > 0 && allowed[0].size == 0 {
-		return nil
+	allowed, err := intersect(others)
+	if err != nil || len(allowed) > 0 && allowed[0].size == 0 {
+		return err
 	}
 	if matches, ok := q.sorted(allowed, spans); ok {
 		for at := 0; at < len(matches) && yield(matches[at].record, matches[at].row); {
@@ -52,8 +52,7 @@ func (q *query) visitInOrder(yield visitor) error {
 	}
 	order := *q.order
 	order.isBackward = q.isBackward
-	order.walk(spans, func(record Record, row int) bool { return !allowed.has(row) || yield(record, row) })
-	return nil
+	return order.walk(spans, func(record Record, row int) bool { return !allowed.has(row) || yield(record, row) })
 }
 
 // behindCursor removes the keys up to the cursor, in the direction of the search.

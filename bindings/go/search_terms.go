@@ -70,16 +70,16 @@ type termRows struct {
 	size      int
 }
 
-func (t term) rows() (found termRows) {
+func (t term) rows() (found termRows, err error) {
 	var isMapped bool
 	if found.groups, isMapped = t.appendGroups(nil); !isMapped {
-		t.index.walk(t.spans, func(_ Record, row int) bool { found.collected.add(row); return true })
+		err = t.index.walk(t.spans, func(_ Record, row int) bool { found.collected.add(row); return true })
 	}
 	found.size = found.collected.count
 	for _, group := range found.groups {
 		found.size += len(group.rows) / 4
 	}
-	return found
+	return found, err
 }
 
 func (t *termRows) has(row int) bool {
@@ -105,15 +105,19 @@ func (t *termRows) all(yield func(row int) bool) {
 // intersection has the rows of several terms, the smallest first. Its user keeps the table alive.
 type intersection []termRows
 
-func intersect(terms []term) intersection {
+func intersect(terms []term) (intersection, error) {
 	all := make(intersection, 0, len(terms))
 	for _, term := range terms {
-		if all = append(all, term.rows()); all[len(all)-1].size == 0 {
+		rows, err := term.rows()
+		if err != nil {
+			return nil, err
+		}
+		if all = append(all, rows); rows.size == 0 {
 			break
 		}
 	}
 	slices.SortFunc(all, func(left, right termRows) int { return left.size - right.size })
-	return all
+	return all, nil
 }
 
 func (i intersection) has(row int) bool {
@@ -137,30 +141,36 @@ func (i intersection) visit(table *Table, yield visitor) {
 }
 
 // visit passes all matches to yield, in no particular order. Without terms, their numbers are zero.
-func (q *query) visit(yield visitor) {
+func (q *query) visit(yield visitor) (err error) {
 	switch len(q.terms) {
 	case 0:
 		q.table.All()(func(record Record) bool { return yield(record, 0) })
 	case 1:
-		q.terms[0].index.walk(q.terms[0].spans, yield)
+		err = q.terms[0].index.walk(q.terms[0].spans, yield)
 	default:
-		intersect(q.terms).visit(q.table, yield)
+		var all intersection
+		if all, err = intersect(q.terms); err == nil {
+			all.visit(q.table, yield)
+		}
 	}
 	runtime.KeepAlive(q.table)
+	return err
 }
 
-func (q *query) count() (count int) {
+func (q *query) count() (count int, err error) {
 	defer runtime.KeepAlive(q.table)
 	if len(q.terms) == 0 {
-		return q.table.Len()
+		return q.table.Len(), nil
 	} else if len(q.terms) == 1 {
 		if groups, isMapped := q.terms[0].appendGroups(make([]group, 0, 8)); isMapped {
 			for _, group := range groups {
 				count += group.run.countAlive(group.rows)
 			}
-			return count
+			return count, nil
 		}
 	}
-	q.visit(func(Record, int) bool { count++; return true })
-	return count
+	if err := q.visit(func(Record, int) bool { count++; return true }); err != nil {
+		return 0, err
+	}
+	return count, nil
 }

@@ -59,11 +59,14 @@ func (t TypedTable[T]) Range(index string, from, to []any) iter.Seq2[T, error] {
 		if sorted != nil {
 			err = sorted.checkRange(from, to)
 		}
+		if err == nil {
+			if keys, ok := sorted.between(from, to, &err); ok {
+				sorted.findBetween(keys, &err, func(record Record) bool { return yield(decoded[T](record)) })
+			}
+		}
 		if err != nil {
 			yield(*new(T), err)
-			return
 		}
-		sorted.Range(from, to)(func(record Record) bool { return yield(decoded[T](record)) })
 	}
 }
 

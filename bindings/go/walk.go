@@ -1,9 +1,14 @@
 package hollowcast
 
-import "slices"
+import (
+	"slices"
+
+	"hollowcast/internal/xxh3"
+)
 
 // walk passes each record that has a key in these spans to yield, once. The spans ascend and do not overlap.
-func (x *Index) walk(spans []span, yield visitor) {
+// It fails at a damaged row on a path.
+func (x *Index) walk(spans []span, yield visitor) (err error) {
 	var seenInRuns rowSet
 	var seenAlongPath []rowSet
 	if x.mayRepeat {
@@ -12,7 +17,7 @@ func (x *Index) walk(spans []span, yield visitor) {
 	mayRepeat, goesOn := x.mayRepeat && !isOneKey(spans), true
 	visit := receiver{rows: func(record Record, row int) bool {
 		if x.via != nil {
-			goesOn = visitReferrers(x.table, record, x.via, seenAlongPath, yield)
+			goesOn = visitReferrers(x.table, record, x.via, seenAlongPath, yield, &err)
 		} else if !mayRepeat || seenInRuns.add(row) {
 			goesOn = yield(record, row)
 		}
@@ -30,20 +35,30 @@ func (x *Index) walk(spans []span, yield visitor) {
 			x.scan(keys, visit)
 		}
 	}
+	return err
 }
 
 // visitReferrers passes the records that lead to a record of a table to yield, and returns false if that does. seen has
 // the rows that each of the reference indexes has found before. It is nil if none can be found twice.
-func visitReferrers(table *Table, target Record, via []*Index, seen []rowSet, yield visitor) bool {
+func visitReferrers(table *Table, target Record, via []*Index, seen []rowSet, yield visitor, problem *error) bool {
 	var buffer [keyOnStack]byte
-	return via[0].findHashed(table.appendKeyOf(buffer[:0], target), receiver{rows: func(record Record, row int) bool {
-		if seen != nil && !seen[len(via)-1].add(row) {
+	key, hasReferrers := table.appendKeyOf(buffer[:0], target), false
+	goesOn := via[0].findHashed(key, receiver{rows: func(record Record, row int) bool {
+		if hasReferrers = true; seen != nil && !seen[len(via)-1].add(row) {
 			return true
 		} else if len(via) == 1 {
 			return yield(record, row)
 		}
-		return visitReferrers(via[0].table, record, via[1:], seen, yield)
+		return visitReferrers(via[0].table, record, via[1:], seen, yield, problem)
 	}})
+	if !hasReferrers && target.isPacked() {
+		// The key of a damaged row reads as null, which leads to no referrers, and not back to the row either.
+		if found, _ := table.find(xxh3.Hash(key, table.seed), key); found != target {
+			*problem = target.damage()
+			return false
+		}
+	}
+	return goesOn
 }
 
 // pathOf returns the way from a record to the only value of a field of the index, or nil if there can be several.
