@@ -41,6 +41,9 @@ func (d destination) bytes(count int, size uintptr) []byte {
 // text is for copyText, whose types all have the kind string.
 func (d destination) text() *string { return (*string)(d.address) }
 
+// isNil tells whether a pointer, map, slice or string is zero. Each begins with a pointer, which is nil only then.
+func (d destination) isNil() bool { return *(*unsafe.Pointer)(d.address) == nil }
+
 // clearPointer sets a pointer or a map to nil. Both are one word.
 func (d destination) clearPointer() { *(*unsafe.Pointer)(d.address) = nil }
 

@@ -123,17 +123,21 @@ func (f *filler) members(p *plan, r Record, to destination) error {
 		step := &p.steps[at]
 		if step.pointer < 0 {
 			f.member(step, r, to, &first)
-		} else if step.pointer >= int(r.pointers) {
-			f.null(step, to, &first)
-		} else {
-			switch v := pointerAt(step.plan.stored, r.file, pointersAt+8*step.pointer); {
-			case v.typ == nil:
+			continue
+		}
+		var v Value
+		if step.pointer < int(r.pointers) {
+			v = pointerAt(step.plan.stored, r.file, pointersAt+8*step.pointer)
+		}
+		switch {
+		case v.typ == nil:
+			if !step.isCleared(to) {
 				f.null(step, to, &first)
-			case step.plan.action == copyText:
-				f.text(v.file, v.bits, v.size, to.field(step.offset))
-			default:
-				first.note(step, f.value(step.plan, v, to.field(step.offset)))
 			}
+		case step.plan.action == copyText:
+			f.text(v.file, v.bits, v.size, to.field(step.offset))
+		default:
+			first.note(step, f.value(step.plan, v, to.field(step.offset)))
 		}
 	}
 	f.depth--

@@ -112,17 +112,18 @@ func (f *filler) packedMembers(p *plan, cursor *packedCursor, to destination, is
 		step, isLast := &p.steps[at], isLast && at == len(p.steps)-1
 		if step.pointer < 0 {
 			f.packedMember(step, cursor, to, isLast, &first)
-		} else if step.pointer >= len(cursor.pointers) {
-			f.null(step, to, &first)
-		} else {
+			continue
+		}
+		isNull, err := true, error(nil)
+		if step.pointer < len(cursor.pointers) {
 			if cursor.next != step.pointer {
 				f.seek(cursor, step.pointer)
 			}
 			cursor.next++
-			isNull, err := f.packedPointer(step.plan, &cursor.pointers[step.pointer], to.field(step.offset), isLast)
-			if first.note(step, err); isNull {
-				f.null(step, to, &first)
-			}
+			isNull, err = f.packedPointer(step.plan, &cursor.pointers[step.pointer], to.field(step.offset), isLast)
+		}
+		if first.note(step, err); isNull && !step.isCleared(to) {
+			f.null(step, to, &first)
 		}
 	}
 	if p.gaps != nil {

@@ -14,33 +14,34 @@ import (
 
 // step copies a member of a stored struct into a field of a Go struct.
 type step struct {
-	from   member
 	plan   *plan
 	offset uintptr
+	// pointer is the number of a pointer that is in no union and has no twin, which most are. Otherwise it is -1.
+	pointer int
+	// onNull is the short way to set the field to null.
+	onNull nullAction
+	from   member
 	// name is that of the Go field in JSON.
 	name string
 	// place is the name of the member with that of its struct, for errors.
 	place string
 	field jsonfields.Field
-	// onNull is the short way to set the field to null.
-	onNull nullAction
 	// rank is the order of the names. It decides which error is the first, and which twin wins.
 	rank int
 	// hasTwin is set if another member goes into the same field, whose strings must be set before this step.
 	hasTwin bool
 	// skipsZero leaves out the 0 or false of a twin that may no longer be written.
 	skipsZero bool
-	// pointer is the number of a pointer that is in no union and has no twin, which most are. Otherwise it is -1.
-	pointer int
 }
 
 type nullAction uint8
 
 const (
-	callDecodeNull nullAction = iota
-	clearText
+	// The types of the first three actions begin with a pointer, on which [step.isCleared] relies.
+	clearText nullAction = iota
 	clearPointer
 	clearSlice
+	callDecodeNull
 	// leaveToGaps is for a twin or a field behind an embedded pointer, where other members count too.
 	leaveToGaps
 )
@@ -58,6 +59,11 @@ func nullActionOf(field jsonfields.Field) nullAction {
 	default:
 		return callDecodeNull
 	}
+}
+
+// isCleared tells that a null would leave the field as it is, as in each new struct. to is the struct.
+func (s *step) isCleared(to destination) bool {
+	return s.onNull <= clearSlice && to.field(s.offset).isNil()
 }
 
 // position orders the steps as the row is stored: numbers, and then pointers. Twins come last, and keep their order.
