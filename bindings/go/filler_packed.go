@@ -195,7 +195,7 @@ func (f *filler) isNullGroup(group *layout, cursor *packedCursor) bool {
 	for _, field := range group.slots {
 		if field.typ.isPointer() && cursor.has(field) {
 			f.seek(cursor, field.offset)
-			header, _ := f.row.header(&cursor.pointers[field.offset], f.row.bit)
+			header, _ := f.row.number(&cursor.pointers[field.offset].header, f.row.bit)
 			if _, kind, _ := splitHeader(header); kind != packedNull {
 				return false
 			}
@@ -207,7 +207,7 @@ func (f *filler) isNullGroup(group *layout, cursor *packedCursor) bool {
 // packedPointer reads the pointer at the filler's position, and moves behind it.
 func (f *filler) packedPointer(p *plan, field *packedField, to destination, isLast bool) (isNull bool, err error) {
 	start := f.row.bit
-	header, next := f.row.header(field, start)
+	header, next := f.row.number(&field.header, start)
 	count, kind, upper := splitHeader(header)
 	if f.row.bit = next; kind == packedNull || f.budget < 0 {
 		return true, nil
@@ -243,10 +243,10 @@ func (f *filler) packedPointer(p *plan, field *packedField, to destination, isLa
 	return false, err
 }
 
-// packedText reads the tokens that the filler has just passed.
 func (f *filler) packedText(field *packedField, tokens uint64, to destination) {
 	start := len(f.texts.bytes)
-	f.texts.bytes = f.row.appendTokens(f.texts.bytes, field, field.startOfTokens(tokens, f.row.bit), tokens)
+	f.texts.bytes = f.row.appendTokens(f.texts.bytes, field, f.row.bit, tokens)
+	f.row.bit += tokens * field.tokenBits
 	f.spend(uint64(len(f.texts.bytes)-start) / 8)
 	f.texts.addAppended(start, to.text())
 }

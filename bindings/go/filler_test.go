@@ -80,7 +80,6 @@ func TestThePackedSampleDecodesLikeItsInput(t *testing.T) {
 // setHeader makes each pointer of a field have the same header.
 func setHeader(field *packedField, kind, count, upper uint64) {
 	field.header = code{}
-	clear(field.known)
 	for at := range field.header {
 		field.header[at].base = count | kind<<29 | upper<<32
 	}

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 	"runtime"
-	"sync/atomic"
 )
 
 // packedRows is a packed section, as docs/internals/packed-rows.md specifies it. Its slices are of a mapping, which the
@@ -25,9 +24,7 @@ type packedField struct {
 	tokens            []byte
 	lanes             []lane
 	children          []packedField
-	// known has a [knownHeader] in each cell.
-	known  []atomic.Uint32
-	header code
+	header            code
 }
 
 // lane is a part of a data word.
@@ -80,7 +77,6 @@ func openPacked(file []byte, at int, count uint64, size shape) *packedRows {
 		tokens, tokenBits := halves()
 		insist(tokenBits <= 12 && len(p.fields) < 2048)
 		field := packedField{number: uint64(len(p.fields)), tokenBits: tokenBits, header: readCode()}
-		field.known = newKnownHeaders(&field.header)
 		if tokenBits > 0 {
 			field.tokens = p.tables[8*tokens:][:8<<tokenBits]
 		}

@@ -11,6 +11,22 @@ const (
 	mostDepth    = 64
 )
 
+// The kinds in the header of a packed pointer.
+const (
+	packedNull = iota
+	packedText
+	packedData
+	packedStruct
+	packedStructs
+	packedList
+	packedShared
+	packedVerbatim
+)
+
+func splitHeader(header uint64) (count, kind, upper uint64) {
+	return header & (1<<29 - 1), header >> 29 & 7, header >> 32
+}
+
 // unpacker turns the bits of a row into ordinary words.
 type unpacker struct {
 	*packedRows
@@ -32,13 +48,12 @@ func (r Record) packedPointer(field *slot) Value {
 	u.bit, _ = u.skipLanes(parent.lanes, uint64(size.words), start)
 	u.skipPointers(parent.children[:field.offset], 1)
 	child := &parent.children[field.offset]
-	header, next := u.header(child, u.bit)
+	header, next := u.number(&child.header, u.bit)
 	switch count, kind, upper := splitHeader(header); {
 	case kind == packedNull || u.words > mostRowWords || next > 8*uint64(len(u.rows)):
 		return Value{}
 	case kind == packedText && field.typ.kind == kindText || kind == packedData && field.typ.kind == kindData:
-		first := child.startOfTokens(count, next)
-		return Value{field.typ, r.file, 1<<63 | child.number<<48 | first, target{size: uint32(min(count, 8*mostRowWords))}}
+		return Value{field.typ, r.file, 1<<63 | child.number<<48 | next, target{size: uint32(min(count, 8*mostRowWords))}}
 	case kind == packedStruct && field.typ.kind == kindStruct:
 		return r.file.nestedValue(field.typ, child, shapeOf(uint32(upper)), next)
 	case kind == packedShared:
@@ -62,9 +77,13 @@ func (m *mapping) sharedValue(typ *valueType, index uint64) Value {
 func (u *unpacker) skipPointers(fields []packedField, depth int) {
 	for at := range fields {
 		field := &fields[at]
-		if known := knownHeader(u.cell(field, u.bit).Load()); known != 0 {
-			u.bit += known.length()
-		} else {
+		header, next := u.number(&field.header, u.bit)
+		switch count, kind, _ := splitHeader(header); kind {
+		case packedText:
+			u.bit = next + count*field.tokenBits
+		case packedNull, packedShared:
+			u.bit = next
+		default:
 			u.pointer(field, 0, depth)
 		}
 	}
@@ -131,7 +150,7 @@ func (p *packedRows) readLanes(lanes []lane, bit uint64, words []byte) (uint64, 
 }
 
 func (u *unpacker) pointer(field *packedField, at uint64, depth int) {
-	header, next := u.header(field, u.bit)
+	header, next := u.number(&field.header, u.bit)
 	count, kind, upper := splitHeader(header)
 	data, pointers, start := upper&0xFFFF, upper>>16, u.words
 	if u.bit = next; kind == packedNull || start > mostRowWords {
@@ -140,10 +159,10 @@ func (u *unpacker) pointer(field *packedField, at uint64, depth int) {
 	var pointer uint64
 	switch kind {
 	case packedText, packedData:
-		if u.out == nil {
+		if u.bit += count * field.tokenBits; u.out == nil {
 			return
 		}
-		text := u.appendTokens(u.out, field, field.startOfTokens(count, next), count)
+		text := u.appendTokens(u.out, field, next, count)
 		u.out = binary.LittleEndian.AppendUint64(text, 0)[:len(text)]
 		length := uint64(len(text)) - 8*start + packedData - kind
 		u.allocate((length + 7) / 8)
