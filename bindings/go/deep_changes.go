@@ -1,6 +1,7 @@
 package hollowcast
 
 import (
+	"cmp"
 	"iter"
 	"runtime"
 	"slices"
@@ -106,8 +107,13 @@ type tableRecord struct {
 	record Record
 }
 
+// isTarget tells whether any tracked reference leads to a table.
+func (t *tracking) isTarget(table *Table) bool {
+	return slices.ContainsFunc(t.references, func(reference *Index) bool { return reference.target == table.name })
+}
+
 func (w *referenceWalk) add(table *Table, record Record) {
-	if slices.ContainsFunc(w.references, func(reference *Index) bool { return reference.target == table.name }) {
+	if w.isTarget(table) {
 		w.pending = append(w.pending, tableRecord{table, record})
 	}
 }
@@ -137,24 +143,34 @@ func (w *referenceWalk) addTargets(old, next *State) {
 // visitReferrers passes each record of the tracked type that leads to a change to yield, once.
 func (w *referenceWalk) visitReferrers(old, next *State, yield visitor) {
 	w.addTargets(old, next)
-	visited, key := map[*Table]*rowSet{}, make([]byte, 0, keyOnStack)
-	for _, reference := range w.references {
-		visited[reference.table] = &rowSet{}
+	visited, visitors := map[*Table]*rowSet{}, make([]visitor, len(w.references))
+	for at, reference := range w.references {
+		table := reference.table
+		visited[table] = cmp.Or(visited[table], &rowSet{})
+		visitors[at] = w.visitorOf(table, visited[table], yield)
 	}
+	key := make([]byte, 0, keyOnStack)
 	for len(w.pending) > 0 {
 		target := w.pending[len(w.pending)-1]
 		w.pending, key = w.pending[:len(w.pending)-1], target.table.appendKeyOf(key[:0], target.record)
-		for _, reference := range w.references {
-			visit := func(record Record, row int) bool {
-				if !visited[reference.table].add(row) {
-					return true
-				}
-				w.add(reference.table, record)
-				return reference.table.name != w.typeName || yield(record, row)
-			}
-			if reference.target == target.table.name && !reference.findHashed(key, receiver{rows: visit}) {
+		for at, reference := range w.references {
+			if reference.target == target.table.name && !reference.findHashed(key, receiver{rows: visitors[at]}) {
 				return
 			}
 		}
+	}
+}
+
+// visitorOf returns the visitor for the records of a table that refer to a pending one.
+func (w *referenceWalk) visitorOf(table *Table, visited *rowSet, yield visitor) visitor {
+	isTarget, isTracked := w.isTarget(table), table.name == w.typeName
+	return func(record Record, row int) bool {
+		if !visited.add(row) {
+			return true
+		}
+		if isTarget {
+			w.pending = append(w.pending, tableRecord{table, record})
+		}
+		return !isTracked || yield(record, row)
 	}
 }

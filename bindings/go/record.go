@@ -141,12 +141,14 @@ func (r Record) bits(offset, width int) uint64 {
 
 func (r Record) follow(path []*slot) Value {
 	var value Value
-	for _, field := range path {
+	for at, field := range path {
+		if at > 0 {
+			r = value.Record()
+		}
 		if r.layout == nil {
 			return Value{}
 		}
 		value = r.read(field)
-		r = value.Record()
 	}
 	return value
 }

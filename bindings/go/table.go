@@ -267,12 +267,12 @@ func (t *Table) locate(number int) (*part, int) {
 	return &t.parts[at], number - t.firstRows[at]
 }
 
-// appendKeyOf appends the bytes of the primary key of one of the table's records.
+// appendKeyOf appends the bytes of the primary key of one of the table's records. It may overwrite the spare capacity.
 func (t *Table) appendKeyOf(key []byte, record Record) []byte {
 	for _, path := range t.key {
 		start := len(key)
 		if value, typ := record.follow(path), path[len(path)-1].typ; typ.isPointer() {
-			key = value.AppendTo(append(key, 0, 0, 0, 0))
+			key = value.appendToScratch(append(key, 0, 0, 0, 0))
 			binary.LittleEndian.PutUint32(key[start:], uint32(len(key)-start-4))
 		} else {
 			key = binary.LittleEndian.AppendUint64(key, value.bits)[:start+(typ.width+7)/8]

@@ -246,6 +246,17 @@ func (v Value) appendPacked(buffer []byte) []byte {
 	return buffer
 }
 
+// appendToScratch is like [Value.AppendTo], but saves a copy by overwriting up to eight bytes after the text.
+func (v Value) appendToScratch(buffer []byte) []byte {
+	if !v.isPacked() {
+		return v.AppendTo(buffer)
+	}
+	field, bit := v.firstToken()
+	buffer = v.file.packed.appendTokens(buffer, field, bit, uint64(v.size))
+	runtime.KeepAlive(v.file)
+	return buffer
+}
+
 func (v Value) packedText() string {
 	var buffer [keyOnStack]byte
 	return string(v.appendPacked(buffer[:0]))
