@@ -20,6 +20,8 @@ pub(in crate::ingest) struct RowCutter {
     column: usize,
     /// Number of delimiters in the current row.
     delimiters: usize,
+    /// Largest number of delimiters in the rows that were scanned byte by byte, which include the first.
+    most_delimiters: usize,
     /// Number of carriage returns just before the current byte.
     returns: u64,
     /// Line of the last opening quote.
@@ -42,12 +44,27 @@ enum State {
 impl RowCutter {
     pub(in crate::ingest) fn new(dialect: Dialect) -> Self {
         let (state, line) = (State::CellStart, dialect.first_line);
-        Self { dialect, state, line, row_line: line, column: 0, delimiters: 0, returns: 0, quote_line: line }
+        Self {
+            dialect,
+            state,
+            line,
+            row_line: line,
+            column: 0,
+            delimiters: 0,
+            most_delimiters: 0,
+            returns: 0,
+            quote_line: line,
+        }
     }
 
     /// Returns the line after the last complete row.
     pub(in crate::ingest) fn row_line(&self) -> u64 {
         self.row_line
+    }
+
+    /// Returns about the number of cells in a row, once a row is complete.
+    pub(in crate::ingest) fn width(&self) -> usize {
+        self.most_delimiters + 1
     }
 
     /// Scans the next bytes. Returns the end of the last complete row in them, and the line of an error after it.
@@ -123,6 +140,7 @@ impl RowCutter {
 
     fn end_row(&mut self, lines: u64) {
         self.line += lines;
+        self.most_delimiters = self.most_delimiters.max(self.delimiters);
         (self.row_line, self.delimiters, self.returns) = (self.line, 0, 0);
     }
 

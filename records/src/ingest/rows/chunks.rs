@@ -1,6 +1,6 @@
 //! Processes a source in parallel, in chunks of whole records. The results are returned in order.
 //!
-//! A chunk has about 128 KiB, or more for a long line, so it stays in the cache while it is cut and encoded. Each thread has one chunk in memory.
+//! A chunk has about 128 KiB, or more for a long line or a wide table, so it stays in the cache while it is cut and encoded. Each thread has one chunk in memory.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read};
@@ -13,6 +13,10 @@ use super::{
     CachedChunks, ChunkCache, Entry, Object, ObjectCutter, Source, above_footer, if_plain_quotes, spool_error,
 };
 use crate::ingest::bytes::{BytesRead, Dialect, Fault, Format, InputError, RowCutter, sifted};
+
+/// The number of columns that a chunk of the usual size is for. Wider tables get larger chunks, because the first cells
+/// of a column in each chunk take several times as long to survey as the others.
+const USUAL_COLUMNS: usize = 128;
 
 /// Whole records of a source.
 #[derive(Debug, Default)]
@@ -234,14 +238,14 @@ impl<'a> ChunkReader<'a> {
         chunk.bytes.append(&mut self.rest);
         chunk.first_line = self.line;
         while !self.has_ended {
-            let seen = chunk.bytes.len();
-            self.fill(&mut chunk.bytes);
+            let (seen, wanted) = (chunk.bytes.len(), self.chunk_bytes());
+            self.fill(&mut chunk.bytes, wanted);
             if matches!(self.cutter, Cutter::Lines) {
                 end_lines_at_returns(&mut chunk.bytes, seen.saturating_sub(1));
             }
             if let Some(end) = self.cut(&chunk.bytes[seen..], &mut chunk.objects) {
                 // A last row without a line break stays with the rows above it, by which a footer is judged.
-                if !self.has_read_whole_table(chunk.bytes.len() - seen) {
+                if !self.has_read_whole_table(chunk.bytes.len() - seen, wanted) {
                     self.rest.extend_from_slice(&chunk.bytes[seen + end..]);
                     chunk.bytes.truncate(seen + end);
                 }
@@ -263,10 +267,16 @@ impl<'a> ChunkReader<'a> {
         Ok(!chunk.bytes.is_empty() && self.hand_out(chunk))
     }
 
+    /// Returns the number of bytes for the next read.
+    fn chunk_bytes(&self) -> usize {
+        let Cutter::Rows(rows) = &self.cutter else { return self.source.chunk_bytes() };
+        self.source.chunk_bytes() * (rows.width() / USUAL_COLUMNS).max(1)
+    }
+
     /// Whether a read of so many bytes has reached the end of a table whose last row is complete.
-    fn has_read_whole_table(&self, bytes: usize) -> bool {
+    fn has_read_whole_table(&self, bytes: usize, wanted: usize) -> bool {
         let Cutter::Rows(rows) = &self.cutter else { return false };
-        bytes < self.source.chunk_bytes() && self.failure.is_none() && rows.finish().is_ok()
+        bytes < wanted && self.failure.is_none() && rows.finish().is_ok()
     }
 
     fn hand_out(&mut self, chunk: &mut Chunk) -> bool {
@@ -277,8 +287,8 @@ impl<'a> ChunkReader<'a> {
         true
     }
 
-    fn fill(&mut self, bytes: &mut Vec<u8>) {
-        match (&mut self.reader).take(self.source.chunk_bytes() as u64).read_to_end(bytes) {
+    fn fill(&mut self, bytes: &mut Vec<u8>, wanted: usize) {
+        match (&mut self.reader).take(wanted as u64).read_to_end(bytes) {
             Ok(0) => self.has_ended = true,
             Ok(_) => {}
             Err(error) => {
@@ -335,5 +345,29 @@ fn end_lines_at_returns(bytes: &mut [u8], mut at: usize) {
         if bytes.get(at) == Some(&b'{') && bytes[..at].trim_ascii_end().ends_with(b"}") {
             bytes[at - 1] = b'\n';
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each chunk has work for each column, so chunks of a fixed size made wide tables slow.
+    #[test]
+    fn wider_rows_make_no_more_chunks() {
+        let count_chunks = |columns: usize| {
+            let text = format!("{}\n", vec!["1234567"; columns].join(",")).repeat(500);
+            let source = Source::spooled("file", &mut text.as_bytes(), Some(Format::Csv)).unwrap();
+            let (mut reader, mut chunk) = (ChunkReader::new(&source, &|_| {}).unwrap(), Chunk::default());
+            let (mut chunks, mut read) = (0, Vec::new());
+            while reader.next(&mut chunk).unwrap() {
+                chunks += 1;
+                read.extend_from_slice(&chunk.bytes);
+            }
+            assert!(read == text.as_bytes(), "the chunks have the whole file");
+            chunks
+        };
+        let (narrow, wide) = (count_chunks(256), count_chunks(2560));
+        assert!(wide <= narrow + 1, "{wide} chunks instead of {narrow}");
     }
 }
