@@ -72,6 +72,15 @@ write_packed() {
     run publish Product-2.jsonl
 }
 
+# Version 3 repeats version 1, and holds version 4.
+write_held() {
+    run publish Brand=Brand.csv Offer=Offer-1.csv --key Brand=id --key Offer=id --reference Offer.brand=Brand --no-dangling
+    run retain --max-age 36500d
+    run publish Brand=Brand.csv Offer=Offer-2.csv --no-dangling
+    run rollback 1
+    run publish Brand=Brand.csv Offer=Offer-2.csv --no-dangling || [ $? = 13 ]
+}
+
 # Each service is killed, because it would remove or replace its object in an orderly end.
 write_operated() {
     local listen=--listen=127.0.0.1:0

@@ -287,6 +287,24 @@ fn reports_refusals_and_failed_runs_keep_their_meaning() {
     }
 }
 
+#[test]
+fn holds_retention_periods_and_checked_references_keep_their_meaning() {
+    for sandbox in copies("held") {
+        sandbox.run("verify", &[]).succeeds();
+        let price = || sandbox.run("get", &["1", "--type", "Offer"]).succeeds().json()["price"].clone();
+        assert_eq!(price(), 20);
+        let status = sandbox.run("status", &["--json"]).json();
+        assert_eq!(status["retention"]["max_age_seconds"], 36_500_u64 * 24 * 3600);
+        sandbox.run("unpin", &[]).fails(5, &["nobody has declared version 4 good"]);
+        sandbox.run("unpin", &["4"]).succeeds();
+        assert_eq!(price(), 2);
+
+        assert!(!sandbox.run("versions", &[]).succeeds().stdout.contains("no_dangling"));
+        sandbox.run("set", &["1", "brand=none", "--type", "Offer", "--no-dangling"]).fails(3, &["1 to none"]);
+        sandbox.run("set", &["1", "brand=bolt", "--type", "Offer", "--no-dangling"]).succeeds();
+    }
+}
+
 mod busy {
     use super::*;
 
