@@ -2,7 +2,7 @@
 "use strict";
 
 const { addon } = require("./addon.js");
-const { Tape } = require("./tape.js");
+const { tapeOf } = require("./tape.js");
 
 /**
  * Refers to the states and projections that a cursor reads, so that they count as held.
@@ -80,7 +80,7 @@ function take(cursor, source, limit) {
  * @param {number} count
  */
 function nextBatch(cursor, { handle, olderHandle, decode }, count) {
-  const tape = new Tape(addon.next(cursor, count, handle, olderHandle));
+  const tape = tapeOf(addon.next(cursor, count, handle, olderHandle));
   const batch = [];
   while (tape.flag()) batch.push(decode(tape));
   if (!tape.flag()) batch.push(null);

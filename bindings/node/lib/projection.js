@@ -2,7 +2,7 @@
 "use strict";
 
 const { addon, shareKey } = require("./addon.js");
-const { Tape } = require("./tape.js");
+const { tapeOf } = require("./tape.js");
 
 const { read, readField } = addon;
 
@@ -40,7 +40,7 @@ class RecordProjection {
 
   /** @param {unknown} sent the values of a tape with one record, or undefined if none was found */
   record(sent) {
-    return sent === undefined ? undefined : this.decode(new Tape(sent));
+    return sent === undefined ? undefined : this.decode(tapeOf(sent));
   }
 }
 
@@ -65,7 +65,7 @@ class FieldProjection {
   /** @param {unknown} key */
   get(key) {
     let stored = readField(this.handle, shareKey(this.store === undefined ? key : this.store(key)));
-    if (this.decode !== undefined && stored !== undefined && stored !== null) stored = this.decode(new Tape(stored));
+    if (this.decode !== undefined && stored !== undefined && stored !== null) stored = this.decode(tapeOf(stored));
     return this.convert === undefined ? stored : this.convert(stored);
   }
 }

@@ -5,18 +5,16 @@ const { sharedCells } = require("./addon.js");
 
 /** The result of one call of the addon. It must be read before the next call, which uses the same cells. */
 class Tape {
-  /** @param {unknown} sent the values: an array, or else the only one */
-  constructor(sent) {
-    /** @type {any[]} */
-    this.values = Array.isArray(sent) ? sent : [sent];
-    this.nextValue = 0;
-    this.cells = sharedCells[0] === 0 ? sharedCells : cellsIn(this.values[this.values.length - 1]);
-    this.nextCell = 1;
-    this.ascii = "";
-    this.asciiStart = 0;
-    this.wide = "";
-    this.wideStart = 0;
-  }
+  /** @type {any[]} */
+  values = [];
+  nextValue = 0;
+  /** @type {Float64Array} */
+  cells = sharedCells;
+  nextCell = 1;
+  ascii = "";
+  asciiStart = 0;
+  wide = "";
+  wideStart = 0;
 
   cell() {
     return this.cells[this.nextCell++];
@@ -50,9 +48,25 @@ class Tape {
   }
 }
 
+/** A new object for each lookup would make it a twentieth slower. */
+const tape = new Tape();
+
+/**
+ * Returns the tape that the last call has sent.
+ * @param {unknown} sent the values: an array, or else the only one
+ */
+function tapeOf(sent) {
+  tape.values = Array.isArray(sent) ? sent : [sent];
+  tape.cells = sharedCells[0] === 0 ? sharedCells : cellsIn(tape.values[tape.values.length - 1]);
+  tape.nextValue = tape.asciiStart = tape.wideStart = 0;
+  tape.nextCell = 1;
+  tape.ascii = tape.wide = "";
+  return tape;
+}
+
 /** @param {Buffer} buffer */
 function cellsIn(buffer) {
   return new Float64Array(buffer.buffer, buffer.byteOffset, buffer.length / Float64Array.BYTES_PER_ELEMENT);
 }
 
-module.exports = { Tape };
+module.exports = { Tape, tapeOf };
