@@ -164,8 +164,10 @@ def changes(trial: Trial) -> None:
     trial.check(5, ["Item"], "unpin")
     trial.check(1, ["Item"], "pin")
     trial.check(5, ["Item"], "unpin")
+    # A rollback pins its version for a moment, so an unpinned reader might or might not pass through it.
+    trial.check(4, ["Item"], "pin")
     trial.run("rollback", "4")
-    trial.check(6, ["Item"])
+    trial.check(6, ["Item"], "unpin")
     struct.fields[1] = Field("n", "Text")
     # The libraries of the last release run this history too, and read a default where `more` is not filled.
     third = [r | {"n": "text", "more": 7} for r in second]
