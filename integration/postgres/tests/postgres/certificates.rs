@@ -262,7 +262,7 @@ fn a_client_certificate_logs_in() {
             ("URL&sslcert=forged.crt&sslkey=forged.key", "postgres://127.0.0.1"),
             (
                 "URL&sslcert=forged.crt&sslkey=forged.key&ssl_max_protocol_version=TLSv1.2",
-                "refuses the client certificate",
+                "alert decrypt error",
             ),
             ("URL&sslcert=client.crt&sslkey=forged.key", "does not belong"),
             ("URL&sslcert=client.crt&sslkey=open.key", "mode 0600"),
