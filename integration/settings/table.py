@@ -179,7 +179,7 @@ TABLE = [
     Case("pace", [polls_through_two_versions, lags], code="poll=20 pace=3600000", dataset="mirror"),
     Case(
         "a directory that cannot be written",
-        [stores_in(CACHE)],
+        [refuses("is not a directory")],
         "STATE_DIR=serve.toml/state",
         readers=("Rust",),
     ),
