@@ -25,9 +25,9 @@
 //! [librdkafka](https://github.com/confluentinc/librdkafka/blob/master/CONFIGURATION.md). `?properties=FILE` reads more of them from a
 //! `client.properties`, which may also have the names of the Java client.
 //!
-//! A user and password stand before the first host, `kafka://USER:PASSWORD@HOST`, or in the environment. They select SASL
-//! PLAIN, unless `sasl.mechanism` says otherwise. PLAIN reveals the password, so `security.protocol` must then be set.
-//! Write `?`, `@`, `%` and `:` in them as `%3F`, `%40`, `%25` and `%3A`.
+//! A user and password stand before the first host, `kafka://USER:PASSWORD@HOST`, or in the environment. They select
+//! SASL PLAIN, unless `sasl.mechanism` says otherwise. PLAIN reveals the password, so `security.protocol` must then be
+//! set. Write `?`, `@`, `%` and `:` in them as `%3F`, `%40`, `%25` and `%3A`.
 //!
 //! | variable | property |
 //! |---|---|

@@ -1,6 +1,7 @@
 //! Processes a source in parallel, in chunks of whole records. The results are returned in order.
 //!
-//! A chunk has about 128 KiB, or more for a long line or a wide table, so it stays in the cache while it is cut and encoded. Each thread has one chunk in memory.
+//! A chunk has about 128 KiB, or more for a long line or a wide table, so it stays in the cache while it is cut and
+//! encoded. Each thread has one chunk in memory.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read};
