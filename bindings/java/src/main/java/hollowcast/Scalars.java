@@ -96,7 +96,7 @@ final class Scalars {
             Logical logical = Logical.of(label);
             stored = type == Duration.class ? "Int64" : "Text";
             convert = value -> value instanceof Duration duration ? (Object) nanos(duration)
-                    : logical.spell(value instanceof Date date ? JdkValues.instant(date) : value);
+                    : logical.spell(value instanceof Date date ? JdkValues.instant(date) : withoutZone(value));
         } else {
             return null;
         }
@@ -109,6 +109,16 @@ final class Scalars {
 
     static Class<?> boxed(Class<?> type) {
         return MethodType.methodType(type).wrap().returnType();
+    }
+
+    /** Java also gives a zone to the global addresses of an interface, which mean the same without it. */
+    private static Object withoutZone(Object value) {
+        if (value instanceof Inet6Address address && address.getScopeId() != 0
+                && (address.isLinkLocalAddress() || address.isSiteLocalAddress() || address.isMulticastAddress())) {
+            throw new IllegalArgumentException(address.getHostAddress() + " would lose its zone; remove it with "
+                    + "InetAddress.getByAddress(address.getAddress()), or declare the field as a String");
+        }
+        return value;
     }
 
     private static long nanos(Duration duration) {

@@ -10,6 +10,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
@@ -127,6 +128,19 @@ class RoundTripTest extends Fixture {
             samples.forEach(sample -> assertEquals(sample, table.get(sample.id)));
             assertEquals(Set.copyOf(samples), table.stream().collect(Collectors.toSet()));
         });
+    }
+
+    @Test
+    void anAddressThatNeedsItsZoneIsRefused() throws UnknownHostException {
+        @PrimaryKey("id")
+        record Host(int id, List<InetAddress> addresses) { }
+
+        var local = new Host(1, List.of(InetAddress.getByName("fe80::1%7")));
+        rejects("Host.addresses: fe80:0:0:0:0:0:0:1%7 would lose its zone",
+                () -> builder().build().runCycle(cycle -> cycle.add(local)));
+        var host = new Host(1, List.of(InetAddress.getByName("fe80::1"), InetAddress.getByName("2001:db8::1%7")));
+        builder().build().runCycle(cycle -> cycle.add(host));
+        assertEquals(host, dataset.open().state().table(Host.class).get(1));
     }
 
     @Test
