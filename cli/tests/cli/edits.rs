@@ -144,3 +144,19 @@ fn the_log_has_the_message_of_each_change() {
     let claim = &sandbox.run("log", &["--limit", "2", "--json"]).json()[0];
     assert_eq!(claim["message"], Value::Null, "a message is not carried over");
 }
+
+mod busy {
+    use super::*;
+
+    /// A copy of the text for each level would exceed the limit on a record with its replaced values.
+    #[test]
+    fn a_merge_deep_within_a_large_record_keeps_the_rest() {
+        let nested = |inner| json!({"id": 1, "s": (0..20).fold(inner, |inner, _| json!({"s": inner}))});
+        let (sandbox, text) = (Sandbox::new(), "x".repeat(13 << 20));
+        let first = nested(json!({"n": 1, "text": text})).to_string();
+        sandbox.publish("1.jsonl", &first, &["--type", "Item", "--key", "id"]).succeeds();
+        merge(&sandbox, "m.jsonl", &nested(json!({"n": 2})).to_string()).succeeds();
+        let is_kept = sandbox.run("get", &["1"]).json() == nested(json!({"n": 2, "text": text}));
+        assert!(is_kept, "the merge changes only the number");
+    }
+}

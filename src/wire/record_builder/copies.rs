@@ -1,6 +1,6 @@
 //! Takes fields over from an existing record, without decoding their values.
 
-use super::super::pointer::moved_pointer;
+use super::super::pointer::{moved_pointer, target};
 use super::super::slot::data_bits;
 use super::super::{StructReader, gather};
 use super::{RecordBuilder, StructPosition};
@@ -11,6 +11,9 @@ use crate::schema::{Field, FieldKind, Schema, StructDefinition};
 pub trait FieldCopies {
     /// Adds a copy of a struct from a row, with all that it points to. No pointer of the record leads to the copy.
     fn add_copy(&mut self, stored: StructReader<'_>) -> Result<StructPosition>;
+
+    /// Returns the struct that a pointer of a copy leads to, unless the pointer is absent or null.
+    fn copied_struct(&self, copy: StructPosition, pointer: u32) -> Option<StructPosition>;
 
     /// Gives a field or group of the struct `to` the value that it has in `from`, and selects it in its union.
     ///
@@ -38,6 +41,17 @@ impl FieldCopies for RecordBuilder {
             data: start as u32 + 1,
             data_words: root.data_words(),
             pointer_words: root.pointer_words(),
+        })
+    }
+
+    fn copied_struct(&self, copy: StructPosition, pointer: u32) -> Option<StructPosition> {
+        let at = (pointer < u32::from(copy.pointer_words)).then(|| self.pointer(copy, pointer).0)?;
+        let found = target(&self.words, at).ok().filter(|found| found.shape.is_struct())?;
+        let widths = found.shape.widths();
+        Some(StructPosition {
+            data: found.start,
+            data_words: widths as u16,
+            pointer_words: (widths >> 16) as u16,
         })
     }
 

@@ -159,7 +159,11 @@ impl<'t> RecordEncoder<'t> {
                 // The position of the written struct is no longer known, so it is written again.
                 let pointer = self.builder.pointer(position, offset);
                 let position = self.structure(pointer, structure, members)?;
-                self.merge(position, &given(structure), stored)
+                match self.builder.copied_struct(copy, offset) {
+                    Some(copy) => self.keep(position, &given(structure), (stored, copy)),
+                    // The stored value is the field's default.
+                    None => self.merge(position, &given(structure), stored),
+                }
             }
             FieldKind::Slot { .. } => Ok(()),
         }
