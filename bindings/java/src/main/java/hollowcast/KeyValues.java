@@ -17,15 +17,18 @@ final class KeyValues {
         @Override
         protected Fields computeValue(Class<?> raw) {
             JavaType type = JavaType.of(raw);
-            if (type.isOfJdk() || raw.isHidden() || raw == Struct.class) {
-                return new Fields(List.of(), null);
-            }
             return new Fields(type.declaredProperties(),
                     Annotations.key(raw) != null ? Annotations.key(raw) : Annotations.jpaKey(type));
         }
     };
 
     private KeyValues() { }
+
+    /** A value in a class of the JDK would keep the class loader of this library alive after a redeployment. */
+    private static Fields fieldsOf(Class<?> raw) {
+        return JavaType.of(raw).isOfJdk() || raw.isHidden() || raw == Struct.class ? new Fields(List.of(), null)
+                : FIELDS.get(raw);
+    }
 
     private record Fields(List<Property> all, List<String> key) {
         /** Finds the field for a stored name. That of the key {@code seat.country} is {@code seat_country}. */
@@ -51,7 +54,7 @@ final class KeyValues {
         if (values.length != 1 || names.size() < 2 || values[0] == null) {
             return values;
         }
-        List<Property> parts = names.stream().map(FIELDS.get(values[0].getClass())::named).toList();
+        List<Property> parts = names.stream().map(fieldsOf(values[0].getClass())::named).toList();
         return parts.contains(null) ? values : parts.stream().map(part -> part.get(values[0])).toArray();
     }
 
@@ -76,7 +79,7 @@ final class KeyValues {
                 return converted;
             }
             Object owner = Proxies.unwrap(value);
-            Property inner = FIELDS.get(owner.getClass()).standingFor(name);
+            Property inner = fieldsOf(owner.getClass()).standingFor(name);
             if (inner == null && !(owner instanceof Optional)) {
                 return value;
             }

@@ -2,7 +2,10 @@ package hollowcast;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** Starts the program, and reports one that cannot run. */
 final class Launcher {
@@ -35,9 +38,33 @@ final class Launcher {
      * missing, and also for a foreign format, which the JVM passes to a shell.
      */
     static Optional<String> obstacle(String program, Process silent) {
-        return Optional.ofNullable(silent.onExit().completeOnTimeout(null, PATIENCE_SECONDS, TimeUnit.SECONDS).join())
+        return within(PATIENCE_SECONDS, silent.onExit())
                 .map(Process::exitValue).filter(status -> status <= LAST_OWN_STATUS)
                 .map(status -> cannotRun(program, "it ends with status " + status + " and no answer"));
+    }
+
+    /**
+     * Waits for a result, also if interrupted. {@code completeOnTimeout} would start a thread that never ends, and that
+     * keeps the class loader of its creator alive.
+     */
+    static <T> Optional<T> within(int seconds, Future<T> result) {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        boolean isInterrupted = false;
+        try {
+            while (true) {
+                try {
+                    return Optional.ofNullable(result.get(end - System.nanoTime(), TimeUnit.NANOSECONDS));
+                } catch (InterruptedException interrupt) {
+                    isInterrupted = true;
+                }
+            }
+        } catch (ExecutionException | TimeoutException none) {
+            return Optional.empty();
+        } finally {
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     private static String cannotRun(String program, String reason) {

@@ -21,7 +21,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -136,7 +135,7 @@ final class Link {
         send(END);
         if (folder != null) {
             // An agent on a socket lives on, and needs the last lines.
-            written.completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
+            Launcher.within(1, written);
         }
         try {
             agent.close();
@@ -193,6 +192,6 @@ final class Link {
         List<ProcessHandle> descendants = child.isAlive() ? child.descendants().toList() : List.of();
         child.destroyForcibly();
         descendants.forEach(ProcessHandle::destroyForcibly);
-        child.onExit().completeOnTimeout(child, 2, TimeUnit.SECONDS).join();
+        Launcher.within(2, child.onExit());
     }
 }
