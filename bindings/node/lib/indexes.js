@@ -3,8 +3,10 @@
 const { addon } = require("./addon.js");
 const { boundForm, searchedForm } = require("./addresses.js");
 const { iterate } = require("./cursor.js");
+const { HollowcastError } = require("./error.js");
 const { storerOf } = require("./logical.js");
 const { isReverse } = require("./options.js");
+const { exactBound, exactCursor } = require("./positions.js");
 const { Selections } = require("./selections.js");
 const { Table } = require("./table.js");
 
@@ -12,6 +14,7 @@ class Index {
   #held;
   #position;
   #name;
+  #members;
   #store;
   #storeBound;
   #records;
@@ -30,8 +33,10 @@ class Index {
     this.#held = held;
     this.#position = position;
     this.#name = name;
+    this.#members = members;
     this.#store = storerOf(members.map(searchedForm)) ?? ((key) => key);
-    this.#storeBound = storerOf(members.map(boundForm)) ?? ((key) => key);
+    const storeBound = storerOf(members.map(boundForm)) ?? ((key) => key);
+    this.#storeBound = (/** @type {unknown} */ bound) => exactBound(members, bound, storeBound(bound));
     this.#records = Table.projection(table);
     this.#selections = new Selections((names) => new Index(held, position, table.select(names)));
   }
@@ -88,6 +93,20 @@ class Index {
     return iterate(open(this.#held.handle, this.#position, key, isReverse(options)), this.#records);
   }
 
+  /** @param {unknown} cursor */
+  #storeCursor(cursor) {
+    const exact = exactCursor(this.#members, cursor, this.#store(cursor), (key) => this.#has(key));
+    if (exact !== undefined) return exact;
+    const problem = "the cursor has lost the last digits of a duration or the spelling of JSON";
+    const remedy = "pass the duration as a bigint in the unit of its field, or order by another index";
+    throw new HollowcastError("INVALID", `index ${this.#name}: ${problem}, and matches no single record; ${remedy}`);
+  }
+
+  /** @param {unknown[]} stored */
+  #has(stored) {
+    return addon.count(this.#held.handle, this.type, [["equal", this.#name, stored]]) > 0;
+  }
+
   /**
    * Puts a condition as the addon needs it.
    * @param {Index} index
@@ -99,8 +118,11 @@ class Index {
     const store = method === "range" ? index.#storeBound : index.#store;
     /** @type {import("./addon.js").Term} */
     const term = [method, index.#name];
-    // A search runs later, when the program may have changed its array.
-    for (const key of keys) term.push(store(Array.isArray(key) ? [...key] : key));
+    for (const given of keys) {
+      // A search runs later, when the program may have changed its array.
+      const key = Array.isArray(given) ? [...given] : given;
+      term.push(method === "after" ? index.#storeCursor(key) : store(key));
+    }
     return term;
   }
 }
