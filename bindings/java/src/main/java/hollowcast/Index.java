@@ -3,6 +3,7 @@ package hollowcast;
 import hollowcast.Run.Group;
 import java.io.ByteArrayOutputStream;
 import java.nio.IntBuffer;
+import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -215,10 +216,41 @@ public final class Index {
         } else if (orNull(values).length < columns.size()) {
             throw miscount(orNull(values));
         }
-        return encode(orNull(values), false);
+        List<byte[]> keys = storedForms(orNull(values)).stream().map(form -> encode(form, false)).toList();
+        if (keys.size() > 1) {
+            keys = keys.stream().filter(form -> new Term(this, KeyRange.only(form)).count() > 0).toList();
+        }
+        if (keys.size() != 1) {
+            throw new IllegalArgumentException("in the index " + name + ", LocalTime.MAX stands for both "
+                    + Logical.END_OF_DAY + " and " + LocalTime.MAX + ", and the cursor " + Arrays.toString(values)
+                    + " matches no single record; pass the time as the text that getString returns");
+        }
+        return keys.get(0);
     }
 
-    /** Returns the only key of a record; or null for a value that cannot be searched for, such as the year 10000. */
+    /** Returns all stored values that are read as those of a cursor. A wrong choice would repeat or skip records. */
+    private List<Object[]> storedForms(Object[] values) {
+        var forms = new ArrayList<Object[]>();
+        forms.add(values);
+        for (int at = 0; at < Math.min(values.length, columns.size()); at++) {
+            Column column = columns.get(at);
+            Object value = column.stored(values[at]);
+            if (column.type.kind() == ValueType.Kind.ENUM && value instanceof String enumerant
+                    && !column.type.enumerants().contains(enumerant)) {
+                throw new IllegalArgumentException(column.name + " has no enumerant " + enumerant
+                        + ", so the cursor has no place in its order; pass the number that getInt returns");
+            } else if (column.label.equals("time(ns)") && LocalTime.MAX.equals(value)) {
+                for (Object[] form : List.copyOf(forms)) {
+                    Object[] other = form.clone();
+                    other[at] = Logical.END_OF_DAY;
+                    forms.add(other);
+                }
+            }
+        }
+        return forms;
+    }
+
+    /** Returns the only key of a record; or null for a value that cannot be searched for, such as a malformed one. */
     byte[] keyOf(Struct record) {
         List<Slot> own = fields();
         Object[] values = new Object[own.size()];

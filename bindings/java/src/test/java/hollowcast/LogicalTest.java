@@ -71,6 +71,7 @@ class LogicalTest extends Fixture {
 
         assertNotNull(state.index("by_day").get(day, new BigDecimal("19.90")));
         assertEquals(1, state.index("by_day").startingWith("2026-03").stream().count());
-        rejects("outside the years", () -> state.index("by_day").range(LocalDate.MIN, day));
+        assertEquals(1, state.index("by_day").range(LocalDate.MIN, LocalDate.MAX).stream().count());
+        rejects("up to six digits", () -> state.index("by_day").range(LocalDate.of(-1_000_000, 1, 1), day));
     }
 }

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -173,6 +174,51 @@ class SearchTest extends Fixture {
         assertEquals(List.of(1, 2), ids(ordered.equal("hashed", hour)));
         assertEquals(List.of(3), ids(ordered.range("sorted", null, Duration.ZERO)));
         assertEquals(List.of(2), ids(ordered.after(hour, 1)));
+    }
+
+    @Test
+    void pagesEndAtTheLastValuesOfEachType() throws Exception {
+        Map<String, String> ascending = new TreeMap<>(Map.of(
+                "time(ns)", "null,'23:59:59.999999999','23:59:59.999999999','24:00:00','24:00:00'",
+                "time(us)", "null,'00:00:00','23:59:59.999999','24:00:00','24:00:00'",
+                "date", "'-infinity','-0044-03-15','9999-12-31','+12345-01-02','infinity'",
+                "timestamp(ns,utc)", "null,'-infinity','-0001-01-01T00:00:00Z','2026-01-01T00:00:00.000000001Z',"
+                        + "'infinity'",
+                "decimal", "'-Infinity','0.10','Infinity','NaN','NaN'"));
+        List<String> labels = List.copyOf(ascending.keySet());
+        String fields = IntStream.range(0, labels.size())
+                .mapToObj(at -> "f%d @%d :Text $H.logical(\"%s\");".formatted(at, at + 1, labels.get(at)))
+                .collect(joining(" "));
+        publishRows(fields, IntStream.range(0, 5).mapToObj(id -> labels.stream()
+                .map(label -> ",'f" + labels.indexOf(label) + "':" + ascending.get(label).split(",")[id])
+                .collect(joining("", "{'id':" + id, "}"))));
+        State state = dataset.open(builder -> {
+            labels.forEach(label -> builder.sortedIndex("f" + labels.indexOf(label), "Row",
+                    "f" + labels.indexOf(label), "id"));
+            return builder;
+        }).state();
+        for (String label : labels) {
+            String field = "f" + labels.indexOf(label);
+            Search<Struct> ordered = state.search("Row").orderBy(field);
+            List<Integer> all = List.of(0, 1, 2, 3, 4);
+            for (int id : all) {
+                Object value = state.table("Row").get(id).get(field, Object.class);
+                assertEquals(all.subList(id + 1, 5), ids(ordered.after(value, id)), label);
+                assertEquals(id, ids(ordered.reversed().after(value, id)).size(), label);
+            }
+        }
+        Search<Struct> times = state.search("Row").orderBy("f" + labels.indexOf("time(ns)"));
+        rejects("pass the time as the text", () -> times.after(LocalTime.MAX, -1));
+        assertEquals(List.of(3, 4), ids(times.after("24:00:00", -1)));
+    }
+
+    @Test
+    void aCursorNeedsAKnownEnumerant() throws Exception {
+        publishRows("enum Size { small @0; large @1; } size @1 :Size;", Stream.of("{'id':1,'size':'large'}"));
+        Search<Struct> ordered = dataset.open(builder -> builder.sortedIndex("size", "Row", "size", "id")).state()
+                .search("Row").orderBy("size");
+        assertEquals(List.of(1), ids(ordered.after("small", 7)));
+        rejects("Row.size has no enumerant huge", () -> ordered.after("huge", 1));
     }
 
     @Test
