@@ -33,9 +33,10 @@ final class Numbering {
         return part;
     }
 
+    /** It does not prefetch the row, which costs more than it saves among many matches. */
     Struct record(long row) {
         int part = partOf(row);
-        return parts[part].record((int) (row - firstRows[part]));
+        return parts[part].recordWithoutColumns((int) (row - firstRows[part]));
     }
 
     boolean isLive(long row) {

@@ -55,10 +55,13 @@ final class RowWalk {
         }
     }
 
-    /** Returns the bytes of the primary key in the next row, or null after the last one. */
-    byte[] nextKey() {
-        long row = next();
-        return row == END ? null : table.keyOf(row);
+    /** Returns the bytes of the primary key in one row after the other, and then null. */
+    Supplier<byte[]> keys() {
+        var keys = new RowKeys(table);
+        return () -> {
+            long row = next();
+            return row == END ? null : keys.of(row);
+        };
     }
 
     long count() {

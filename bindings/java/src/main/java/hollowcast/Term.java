@@ -45,7 +45,7 @@ record Term(Index index, List<KeyRange> ranges) {
     RowWalk walk(boolean isReversed) {
         var walk = new RowWalk(index.keyed, lists(isReversed), isReversed, mayRepeat() ? new SeenRows() : null);
         for (ReferenceIndex reference : index.via) {
-            walk = reference.referringTo(walk::nextKey, isReversed, reference.mayRepeat() ? new SeenRows() : null);
+            walk = reference.referringTo(walk.keys(), isReversed, reference.mayRepeat() ? new SeenRows() : null);
         }
         return walk;
     }

@@ -51,7 +51,8 @@ record Tracking(String type, String hash, List<ReferenceIndex> indexes) {
                         LongStream.of(rows).forEach(reached);
                     }
                     if (targets.contains(table.name())) {
-                        pending.add(new Pending(table.name(), LongStream.of(rows).mapToObj(table::keyOf).toList()));
+                        var own = new RowKeys(table);
+                        pending.add(new Pending(table.name(), LongStream.of(rows).mapToObj(own::of).toList()));
                     }
                 }
             }
