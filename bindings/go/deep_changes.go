@@ -39,7 +39,8 @@ func (s *State) tracking(typeName string) *tracking {
 // removed or changed record. Such a record counts as [Changed], even if its fields are equal. So do all records if the
 // schemas of the two states have different references or logical types.
 //
-// old may be any state, or nil. The error is [ErrInvalid] unless this state has [TrackReferences] for the type.
+// old may be any state, or nil. The error is [ErrInvalid] unless this state has [TrackReferences] for the type, and
+// [ErrCorrupt] if references lead to a damaged packed row.
 func (s *State) DeepChangesSince(old *State, typeName string) (iter.Seq[Change[Record]], error) {
 	tracked := s.tracking(typeName)
 	if tracked == nil {
@@ -49,30 +50,41 @@ func (s *State) DeepChangesSince(old *State, typeName string) (iter.Seq[Change[R
 	if before == nil || next == nil {
 		return next.ChangesSince(before), nil
 	}
+	walk, isAlike := referenceWalk{tracking: tracked}, old.hasReferencesOf(s, tracked)
+	if isAlike {
+		// The iterator could not return an error.
+		if err := walk.run(old, s); err != nil {
+			return nil, err
+		}
+	}
 	return func(yield func(Change[Record]) bool) {
-		walk, own := referenceWalk{tracking: tracked}, map[Record]bool{}
+		own := map[Record]bool{}
 		for change := range next.ChangesSince(before) {
 			if !yield(change) {
 				return
 			}
 			own[change.New] = true
-			walk.addChange(before, next, change)
 		}
 		inOld := before.finder(next)
 		list := func(record Record) bool {
 			previous, _ := inOld(record)
 			return own[record] || yield(Change[Record]{Changed, next.keyOf(record), previous, record})
 		}
-		if !old.hasReferencesOf(s, tracked) {
+		if !isAlike {
 			next.All()(list)
 			return
 		}
-		walk.visitReferrers(old, s, func(record Record, row int) bool {
-			if before.hasInRow(row, record) {
-				return yield(Change[Record]{Changed, next.keyOf(record), record, record})
+		for _, row := range walk.reached {
+			part, inPart := next.locate(row)
+			record := part.first.next(inPart)
+			if !before.hasInRow(row, record) {
+				if !list(record) {
+					return
+				}
+			} else if !yield(Change[Record]{Changed, next.keyOf(record), record, record}) {
+				return
 			}
-			return list(record)
-		})
+		}
 	}, nil
 }
 
@@ -100,6 +112,8 @@ type referenceWalk struct {
 	*tracking
 	// pending has the records whose referrers are yet to be found.
 	pending []tableRecord
+	// reached has each row of the tracked type that leads to a change, once.
+	reached []int
 }
 
 type tableRecord struct {
@@ -112,65 +126,73 @@ func (t *tracking) isTarget(table *Table) bool {
 	return slices.ContainsFunc(t.references, func(reference *Index) bool { return reference.target == table.name })
 }
 
-func (w *referenceWalk) add(table *Table, record Record) {
-	if w.isTarget(table) {
-		w.pending = append(w.pending, tableRecord{table, record})
-	}
-}
-
-func (w *referenceWalk) addChange(old, next *Table, change Change[Record]) {
-	if change.Kind == Removed {
-		w.add(old, change.Old)
-	} else {
-		w.add(next, change.New)
-	}
-}
-
-// addTargets adds the changes of all referenced types but the tracked one.
-func (w *referenceWalk) addTargets(old, next *State) {
-	added := []string{w.typeName}
+// addTargets adds the changes of all referenced types.
+func (w *referenceWalk) addTargets(old, next *State) error {
+	var added []string
 	for _, reference := range w.references {
-		if !slices.Contains(added, reference.target) {
-			added = append(added, reference.target)
-			before, after := old.Table(reference.target), next.Table(reference.target)
-			for change := range after.ChangesSince(before) {
-				w.addChange(before, after, change)
+		if slices.Contains(added, reference.target) {
+			continue
+		}
+		added = append(added, reference.target)
+		before, after := old.Table(reference.target), next.Table(reference.target)
+		count := before.Len()
+		for change := range after.ChangesSince(before) {
+			target := tableRecord{after, change.New}
+			switch change.Kind {
+			case Added:
+				count++
+			case Removed:
+				count, target = count-1, tableRecord{before, change.Old}
+			case Changed:
 			}
+			w.pending = append(w.pending, target)
+		}
+		// A damaged number can read as the key of another record, which hides that its own was added or removed.
+		if count != after.Len() {
+			return damageIn(reference.target)
 		}
 	}
+	return nil
 }
 
-// visitReferrers passes each record of the tracked type that leads to a change to yield, once.
-func (w *referenceWalk) visitReferrers(old, next *State, yield visitor) {
-	w.addTargets(old, next)
+// run fills reached. It fails at a damaged row, whose referrers it cannot find.
+func (w *referenceWalk) run(old, next *State) error {
+	if err := w.addTargets(old, next); err != nil {
+		return err
+	}
 	visited, visitors := map[*Table]*rowSet{}, make([]visitor, len(w.references))
 	for at, reference := range w.references {
 		table := reference.table
 		visited[table] = cmp.Or(visited[table], &rowSet{})
-		visitors[at] = w.visitorOf(table, visited[table], yield)
+		visitors[at] = w.visitorOf(table, visited[table])
 	}
 	key := make([]byte, 0, keyOnStack)
 	for len(w.pending) > 0 {
 		target := w.pending[len(w.pending)-1]
 		w.pending, key = w.pending[:len(w.pending)-1], target.table.appendKeyOf(key[:0], target.record)
+		if err := target.table.checkKey(target.record, key); err != nil {
+			return err
+		}
 		for at, reference := range w.references {
-			if reference.target == target.table.name && !reference.findHashed(key, receiver{rows: visitors[at]}) {
-				return
+			if reference.target == target.table.name {
+				reference.findHashed(key, receiver{rows: visitors[at]})
 			}
 		}
 	}
+	return nil
 }
 
 // visitorOf returns the visitor for the records of a table that refer to a pending one.
-func (w *referenceWalk) visitorOf(table *Table, visited *rowSet, yield visitor) visitor {
+func (w *referenceWalk) visitorOf(table *Table, visited *rowSet) visitor {
 	isTarget, isTracked := w.isTarget(table), table.name == w.typeName
 	return func(record Record, row int) bool {
-		if !visited.add(row) {
-			return true
-		}
-		if isTarget {
+		isNew := visited.add(row)
+		if isNew && isTarget {
 			w.pending = append(w.pending, tableRecord{table, record})
 		}
-		return !isTracked || yield(record, row)
+		if isNew && isTracked {
+			w.reached = append(w.reached, row)
+		}
+		return true
 	}
 }

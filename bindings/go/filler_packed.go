@@ -37,8 +37,10 @@ func (p *plan) runPacked(r Record, target reflect.Value) error {
 }
 
 // damage returns the error for a packed record that cannot be read.
-func (r Record) damage() error {
-	return &failure{ErrCorrupt, "hollowcast: a packed row of " + r.layout.name + " in " + r.file.name +
+func (r Record) damage() error { return damageIn(r.layout.name + " in " + r.file.name) }
+
+func damageIn(place string) error {
+	return &failure{ErrCorrupt, "hollowcast: a packed row of " + place +
 		" is damaged; stop the program, and empty its state directory"}
 }
 

@@ -51,14 +51,22 @@ func visitReferrers(table *Table, target Record, via []*Index, seen []rowSet, yi
 		}
 		return visitReferrers(via[0].table, record, via[1:], seen, yield, problem)
 	}})
-	if !hasReferrers && target.isPacked() {
-		// The key of a damaged row reads as null, which leads to no referrers, and not back to the row either.
-		if found, _ := table.find(xxh3.Hash(key, table.seed), key); found != target {
-			*problem = target.damage()
-			return false
-		}
+	if !hasReferrers {
+		// The key of a damaged row reads as null, which leads to no referrers.
+		*problem = table.checkKey(target, key)
+		return *problem == nil
 	}
 	return goesOn
+}
+
+// checkKey returns an error if the key that was read from a packed record does not lead back to it.
+func (t *Table) checkKey(record Record, key []byte) error {
+	if record.isPacked() {
+		if found, _ := t.find(xxh3.Hash(key, t.seed), key); found != record {
+			return record.damage()
+		}
+	}
+	return nil
 }
 
 // pathOf returns the way from a record to the only value of a field of the index, or nil if there can be several.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"iter"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"hollowcast"
@@ -56,5 +58,97 @@ func TestAPathThroughADamagedRowIsAnError(t *testing.T) {
 		if !errors.Is(last, hollowcast.ErrCorrupt) {
 			t.Errorf("%s ends with the error %v", name, last)
 		}
+	}
+}
+
+// A damaged text reads as null, and a damaged number as the key of another record.
+func TestDeepChangesThroughADamagedRowAreAnError(t *testing.T) {
+	type sea struct {
+		ID   int64  `json:"id" hollowcast:"key"`
+		Name string `json:"name"`
+	}
+	type river struct {
+		Name string `json:"name" hollowcast:"key"`
+		Sea  int64  `json:"sea" hollowcast:"references=Sea"`
+	}
+	type city struct {
+		ID    int64  `json:"id" hollowcast:"key"`
+		River string `json:"river" hollowcast:"references=River"`
+	}
+	type house struct {
+		ID   int64 `json:"id" hollowcast:"key"`
+		City int64 `json:"city" hollowcast:"references=City"`
+	}
+	var seas []sea
+	var rivers []river
+	var cities []city
+	var houses []house
+	for id := range int64(300) {
+		seas = append(seas, sea{id, "old"})
+		rivers = append(rivers, river{fmt.Sprint("river number ", id), id % 10})
+		cities = append(cities, city{id, fmt.Sprint("river number ", id)})
+		houses = append(houses, house{id, id})
+	}
+	h := newHistory(t)
+	folder := producer.StateDirectory(filepath.Join(h.folder, "producer"))
+	_, err := producer.Publish(t.Context(), h.url, producer.All(seas), producer.All(rivers), producer.All(cities),
+		producer.All(houses), folder)
+	equal(t, err, nil)
+	consumers := map[string]*hollowcast.Consumer{}
+	for _, damaged := range []string{"Sea", "River", "City"} {
+		consumers[damaged] = h.open(onDisk(t), hollowcast.TrackReferences("House"))
+	}
+	states := map[string]*hollowcast.State{}
+	for damaged, consumer := range consumers {
+		states[damaged] = consumer.State()
+	}
+	_, err = producer.Publish(t.Context(), h.url, producer.Upsert([]sea{{7, "new"}}), folder)
+	equal(t, err, nil)
+	for damaged, consumer := range consumers {
+		old, next := states[damaged], refreshed(t, consumer)
+		equal(t, len(deepChanges(t, old, next, "House")), 30)
+		hollowcast.CutPackedRows(old.Table(damaged))
+		for _, pair := range [][2]*hollowcast.State{{old, next}, {next, old}} {
+			if _, err := pair[1].DeepChangesSince(pair[0], "House"); !errors.Is(err, hollowcast.ErrCorrupt) {
+				t.Errorf("with damage in %s, the error is %v", damaged, err)
+			}
+		}
+	}
+}
+
+func TestAPathReadsPackedKeysOfEachForm(t *testing.T) {
+	type key struct{ Name, Version string }
+	type release struct {
+		Year          int64
+		Tags          []string
+		Name, Version string `hollowcast:"key"`
+	}
+	type file struct {
+		ID      int64 `hollowcast:"key"`
+		Release key   `hollowcast:"references=Release"`
+	}
+	var releases []release
+	var files []file
+	versions := []string{"", "1.0-1", "größer", strings.Repeat("long ", 60)}
+	for id := range 400 {
+		name := fmt.Sprint(strings.Repeat("name ", id%50), id)
+		releases = append(releases, release{int64(id % 7), versions[:id%3], name, versions[id%4]})
+		files = append(files, file{int64(id), key{name, versions[id%4]}})
+	}
+	h := newHistory(t)
+	_, err := producer.Publish(t.Context(), h.url, producer.All(releases), producer.All(files),
+		producer.StateDirectory(filepath.Join(h.folder, "producer")))
+	equal(t, err, nil)
+	state := h.open(onDisk(t), hollowcast.HashIndex("year", "File", "Release.Year")).State()
+	equal(t, len(hollowcast.PlainShards(state.Table("Release"))), 0)
+	for year := range int64(7) {
+		var expected, found []int64
+		for id := year; id < 400; id += 7 {
+			expected = append(expected, id)
+		}
+		for record := range state.Index("year").Find(year) {
+			found = append(found, record.Field("ID").Int())
+		}
+		equal(t, fmt.Sprint(slices.Sorted(slices.Values(found))), fmt.Sprint(expected))
 	}
 }
