@@ -30,7 +30,10 @@ type packedField struct {
 // lane is a part of a data word.
 type lane struct {
 	word, shift uint64
-	code        code
+	// lengths has a byte for each bin of the code. A skip reads only this, because the codes of a wide row would not
+	// stay in the processor's cache.
+	lengths uint64
+	code    code
 }
 
 // code tells how a number is stored. The next three bits choose the bin.
@@ -83,7 +86,11 @@ func openPacked(file []byte, at int, count uint64, size shape) *packedRows {
 		for least := uint64(0); lanes > 0; lanes-- {
 			position, upper := halves()
 			insist(upper == 0 && position%8 == 0 && position >= least && position < 1<<22)
-			field.lanes, least = append(field.lanes, lane{position / 64, position % 64, readCode()}), position+8
+			added := lane{word: position / 64, shift: position % 64, code: readCode()}
+			for at, bin := range added.code {
+				added.lengths |= uint64(bin.length) << (8 * at)
+			}
+			field.lanes, least = append(field.lanes, added), position+8
 		}
 		p.fields, firstChildren = append(p.fields, field), append(firstChildren, firstChildren[field.number]+children)
 	}
@@ -141,7 +148,7 @@ func (p *packedRows) number(code *code, bit uint64) (number, next uint64) {
 // skipLanes returns the bit after some data words, and the lanes that follow.
 func (p *packedRows) skipLanes(lanes []lane, words, bit uint64) (uint64, []lane) {
 	for ; len(lanes) > 0 && lanes[0].word < words; lanes = lanes[1:] {
-		bit += uint64(lanes[0].code[peek(p.rows, bit)&7].length)
+		bit += lanes[0].lengths >> (peek(p.rows, bit) & 7 * 8) & 0xFF
 	}
 	return bit, lanes
 }

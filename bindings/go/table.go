@@ -25,6 +25,8 @@ type Table struct {
 	integerKey *slot
 	// textKey is the key if it is one Text in the record itself.
 	textKey *slot
+	// keyPointers has the pointers of the key if it consists of Texts in the record itself, in their order.
+	keyPointers []int
 	// hasSpellings is set if a field of the key can be written in several ways.
 	hasSpellings bool
 	// parts are the shards, followed by the changes.
@@ -269,6 +271,11 @@ func (t *Table) locate(number int) (*part, int) {
 
 // appendKeyOf appends the bytes of the primary key of one of the table's records. It may overwrite the spare capacity.
 func (t *Table) appendKeyOf(key []byte, record Record) []byte {
+	if t.keyPointers != nil && record.isPacked() {
+		if whole, ok := record.appendPackedKey(key, t.keyPointers); ok {
+			return whole
+		}
+	}
 	for _, path := range t.key {
 		start := len(key)
 		if value, typ := record.follow(path), path[len(path)-1].typ; typ.isPointer() {

@@ -231,6 +231,7 @@ func (v *viewReader) beginTable(line lines.Line) {
 	} else if len(key) == 1 && key[0][0].typ.kind == kindText {
 		table.textKey = key[0][0]
 	}
+	table.keyPointers = pointersOf(table.key)
 	v.table, v.state.tables[table.name] = table, table
 }
 
