@@ -468,7 +468,8 @@ export class Search<R = Fields> implements Iterable<R> {
   orderBy(index: string | IndexDefinition<unknown>, options?: ScanOptions): Search<R>;
   /**
    * Begins behind the record with this key in the index of {@link orderBy}, such as the last one of a page. That index
-   * must include the primary key. The key stays valid in other versions and processes.
+   * must include the primary key. The key stays valid in other versions and processes. Only a key with JSON, or
+   * with a duration beyond the 15 exact digits, needs its record, and throws without it.
    */
   after(key: IndexKey): Search<R>;
   /** Returns this search with records that have only these top-level fields, as {@link Table.select} does. */

@@ -108,7 +108,8 @@ public final class Search<T> implements Results<T> {
 
     /**
      * Begins behind a key in the order of the search, without reading the records before it. The key need not exist, so
-     * that of the last record on a page is a cursor for any version and host.
+     * that of the last record on a page is a cursor for any version and host. Only {@code LocalTime.MAX} in a
+     * {@code time(ns)} needs its record, because it stands for two times.
      *
      * @param values one for each field of the index of {@link #orderBy}, which must include the primary key
      */
