@@ -8,10 +8,11 @@ import (
 // pointersOf returns the pointers of a key for [Record.appendPackedKey], or nil if that cannot read it.
 func pointersOf(key [][]*slot) (pointers []int) {
 	for at, path := range key {
-		if field := path[0]; field.typ.kind != kindText || field.conditions != nil || at > 0 && field.offset <= pointers[at-1] {
+		field := path[0]
+		if field.typ.kind != kindText || field.conditions != nil || at > 0 && field.offset <= pointers[at-1] {
 			return nil
 		}
-		pointers = append(pointers, path[0].offset)
+		pointers = append(pointers, field.offset)
 	}
 	return pointers
 }
