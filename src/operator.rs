@@ -37,7 +37,7 @@ use crate::store::Dataset;
 use crate::store::dataset::DatasetInternals;
 
 /// How far a time may be ahead of this host's clock, which may be behind the producer's.
-const CLOCK_SKEW: Duration = Duration::from_secs(5 * 60);
+const CLOCK_SKEW: Duration = Duration::from_mins(5);
 
 /// The most times that an unpin reads the history of a hold, because the log has changed meanwhile.
 const UNPIN_ROUNDS: u32 = 64;

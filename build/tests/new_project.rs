@@ -9,7 +9,7 @@ use std::sync::mpsc::channel;
 use std::time::Duration;
 
 /// Longer than a build from nothing takes on a busy machine.
-const LONGEST_BUILD: Duration = Duration::from_secs(1200);
+const LONGEST_BUILD: Duration = Duration::from_mins(20);
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 

@@ -49,7 +49,6 @@ pub fn command() -> clap::Command {
 
 /// Parses the command line and runs the command, with this text for `--version`. Only the binary knows the commit, so
 /// that this crate need not be compiled after each one.
-#[must_use]
 pub fn run(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
     let parser = || command().version(version).mut_args(command_line::without_empty_variable);

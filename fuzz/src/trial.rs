@@ -56,7 +56,7 @@ impl Trial {
 
 impl From<&PanicHookInfo<'_>> for Failure {
     fn from(panic: &PanicHookInfo<'_>) -> Self {
-        let place = panic.location().map(ToString::to_string).unwrap_or_default();
+        let place = panic.location().map_or_default(ToString::to_string);
         let place = place.rsplit("src/").next().unwrap_or_default().replace(['/', ':'], "-");
         Self { name: format!("panic-{place}"), report: panic.to_string() }
     }

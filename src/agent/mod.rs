@@ -203,7 +203,7 @@ async fn serve(
     let (mut result, mut measured, mut bus) = (Some(Ok(())), Vec::new(), None);
     let mut told = String::new();
     loop {
-        let families = events.meter.as_ref().map(|meter| meter.families(consumer)).unwrap_or_default();
+        let families = events.meter.as_ref().map_or_default(|meter| meter.families(consumer));
         let mut lines = if families == measured { String::new() } else { metrics_lines(&families) };
         measured = families;
         let before = std::mem::replace(&mut bus, consumer.bus_status());

@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 use super::{ServedState, StateDirectory, temporary};
 
 /// The files of a name are deleted after this time without a consumer of that name.
-const NAME_LIFETIME: Duration = Duration::from_secs(30 * 24 * 3600);
+const NAME_LIFETIME: Duration = Duration::from_hours(30 * 24);
 
 impl StateDirectory {
     /// Deletes the journals and fallbacks that nobody has written or renewed for a long time.

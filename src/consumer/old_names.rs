@@ -9,7 +9,7 @@ use crate::cache::StateDirectory;
 use crate::workers::{self, Registry};
 
 /// The time between two renewals, and between two searches for old names.
-const INTERVAL: Duration = Duration::from_secs(24 * 3600);
+const INTERVAL: Duration = Duration::from_hours(24);
 
 /// A lock for each state directory. Of all consumers of the process, only its holder searches the directory.
 static SEARCHES: Registry<Mutex<()>> = Registry::new();

@@ -31,7 +31,7 @@ impl Intervention {
             // The end of the hold counts too, even if later versions hide its entry.
             (self.is_open, self.is_followed) = (is_held, true);
         }
-        let pinned_at = Some(version).filter(|_| target.is_pinned() && version == target.version());
+        let pinned_at = (target.is_pinned() && version == target.version()).then_some(version);
         self.has_new_pin |= pinned_at.is_some() && pinned_at != self.pinned_at;
         self.pinned_at = pinned_at;
         self.lacks_pin = target.is_pinned() && pinned_at.is_none();

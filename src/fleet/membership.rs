@@ -130,7 +130,7 @@ impl Membership {
             }
             None => Journal::new(environment.random.next_u64(), program),
         };
-        let neighbours = directory.map(|found| Neighbours::in_directory(found.root())).unwrap_or_default();
+        let neighbours = directory.map_or_default(|found| Neighbours::in_directory(found.root()));
         let mut facts = Facts { journal, slot, neighbours: Arc::clone(&neighbours), ..Facts::default() };
         facts.save();
         let started = environment.clock.monotonic();

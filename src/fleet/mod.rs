@@ -58,7 +58,7 @@ use crate::store::web::WebDataset;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, Store};
 
 /// A consumer that has not reported for this time is gone. One that froze at night is still listed in the morning.
-const GONE: Duration = Duration::from_secs(24 * 3600);
+const GONE: Duration = Duration::from_hours(24);
 
 /// Reads the reports of the consumers of a dataset.
 #[derive(Clone, Debug)]

@@ -14,7 +14,7 @@ use crate::log::{LogEntry, LogSearch};
 use crate::store::Dataset;
 
 /// In a rolling update, a successor may start this long before the last report of its predecessor.
-const OVERLAP: Duration = Duration::from_secs(15 * 60);
+const OVERLAP: Duration = Duration::from_mins(15);
 /// Consumers whose last reports are closer than this have ended together, so neither has replaced the other.
 const TOGETHER: Duration = Duration::from_secs(60);
 /// The most log entries that are read to find pins and take-backs that have ended.

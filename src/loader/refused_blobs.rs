@@ -9,7 +9,7 @@ use crate::environment::{Backoff, Environment, backoff};
 /// The pause after a blob was damaged for the first time. Each further time doubles it.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
 /// The longest pause. The blob may be repaired, and its route may be the shortest.
-const LONGEST_PAUSE: Duration = Duration::from_secs(5 * 60);
+const LONGEST_PAUSE: Duration = Duration::from_mins(5);
 /// The maximum number of remembered blobs. If there are more, the one whose pause ends first is forgotten.
 const REMEMBERED: usize = 1024;
 

@@ -80,7 +80,7 @@ pub(super) fn sign(
     key: &SigningKey,
     keys: &Keys,
 ) -> Result<StoredEntry, LogError> {
-    let mut annex = rules.map(Seal::to_pair).unwrap_or_default();
+    let mut annex = rules.map_or_default(Seal::to_pair);
     annex.extend(keys.digests.pairs(references(&entry)));
     annex.extend(repaired.0.to_le_bytes());
     annex.extend(key.verifying_key().to_bytes());

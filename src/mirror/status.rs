@@ -49,7 +49,6 @@ impl MirrorStatus {
     ///
     /// # Errors
     /// Any error of reading the marker.
-    #[must_use]
     pub fn read(dataset: &Dataset, limit_bytes: u64) -> BoxFuture<'_, Result<Option<Self>>> {
         async move {
             let marker = if dataset.is_web() { None } else { Marker::read(dataset).await? };

@@ -83,7 +83,6 @@ impl Remembered {
 /// Methods of [`Standby`] that only Hollowcast's own crates use.
 pub trait StandbyOmissions {
     /// Reads what the dataset remembers, after [`Standby::newest`] was tried.
-    #[must_use]
     fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>>;
 
     /// As [`Producer::set_omissions`].
@@ -142,7 +141,6 @@ pub trait ProducerOmissions {
     fn dataset(&self) -> &Dataset;
 
     /// Reads what the dataset remembers at the newest version.
-    #[must_use]
     fn remembered(&mut self) -> BoxFuture<'_, Result<Remembered>>;
 
     /// Sets the omissions of the next versions. With `None`, they pass those of the newest version on.
@@ -186,5 +184,5 @@ pub(super) fn former_omissions(loader: &VersionLoader) -> Result<FieldsByType> {
 }
 
 fn omissions_of(manifest: Option<&Manifest>) -> Omissions {
-    manifest.map(|manifest| Omissions::read(&manifest.tags)).unwrap_or_default()
+    manifest.map_or_default(|manifest| Omissions::read(&manifest.tags))
 }

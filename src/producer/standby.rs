@@ -85,7 +85,6 @@ impl Standby {
     ///
     /// # Errors
     /// As [`ProducerBuilder::start`](super::ProducerBuilder::start), except that a live producer is no error.
-    #[must_use]
     pub fn take_over(self) -> BoxFuture<'static, Result<Producer>> {
         self.take_over_unless(|_| false, None)
     }
@@ -142,7 +141,6 @@ impl Standby {
     ///
     /// # Errors
     /// As [`ProducerBuilder::start`](super::ProducerBuilder::start).
-    #[must_use]
     pub fn start(mut self) -> BoxFuture<'static, Result<Producer>> {
         async move {
             let ownership = match self.log.claim(self.settings.takeover, self.settings.writers).await {
@@ -200,7 +198,6 @@ impl Standby {
 pub trait StandbyTakeover {
     /// Like [`Standby::take_over`], but fails if the store has no space for the claim, so that the caller can delete old versions.
     /// Tells `listener` how the wait goes.
-    #[must_use]
     fn take_over_telling(self, listener: Arc<dyn StandbyListener>) -> BoxFuture<'static, Result<Producer>>;
 }
 

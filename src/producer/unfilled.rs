@@ -118,7 +118,7 @@ impl Baseline {
 }
 
 pub(super) fn list_of(manifest: Option<&Manifest>) -> FieldsByType {
-    manifest.map(|manifest| UNFILLED.read(&manifest.tags)).unwrap_or_default()
+    manifest.map_or_default(|manifest| UNFILLED.read(&manifest.tags))
 }
 
 fn joined(left: Option<BTreeSet<String>>, right: Option<&BTreeSet<String>>) -> Option<BTreeSet<String>> {

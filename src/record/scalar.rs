@@ -12,7 +12,7 @@ use crate::schema::{Logical, Schema, Type};
 use crate::wire::mapping::{MappingError, exact};
 
 /// The values of a key or a search.
-pub type Scalars<'v> = SmallVec<[Scalar<'v>; 4]>;
+pub type Scalars<'v> = SmallVec<Scalar<'v>, 4>;
 
 /// A value that is no list and no struct.
 #[derive(Clone, Debug, PartialEq)]

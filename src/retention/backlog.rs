@@ -33,7 +33,6 @@ impl Backlog {
     ///
     /// # Errors
     /// Any error of the store.
-    #[must_use]
     pub fn find<'a>(dataset: &'a Dataset, tail: &'a LogEntry) -> BoxFuture<'a, Result<Option<Self>>> {
         async move {
             let default = RetentionPolicy::default();

@@ -25,7 +25,7 @@ pub struct RetentionPolicy {
 
 impl Default for RetentionPolicy {
     fn default() -> Self {
-        Self { versions: 64, max_age: Duration::from_secs(7 * 24 * 60 * 60) }
+        Self { versions: 64, max_age: Duration::from_hours(7 * 24) }
     }
 }
 

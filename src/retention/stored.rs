@@ -102,8 +102,7 @@ mod tests {
     #[test]
     fn the_stored_form_is_read() {
         let sample = br#"{"awaits_period":false,"dataset":"07","max_age_ms":7776000000,"versions":null}"#;
-        let policy =
-            StoredPolicy { max_age: Some(Duration::from_secs(90 * 24 * 3600)), ..StoredPolicy::default() };
+        let policy = StoredPolicy { max_age: Some(Duration::from_hours(90 * 24)), ..StoredPolicy::default() };
         assert_eq!(decode(sample), Some(("07".to_owned(), policy)));
         assert_eq!(
             decode(br#"{"awaits_period":false,"dataset":"07","max_age_ms":"90d","versions":null}"#),

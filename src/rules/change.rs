@@ -57,8 +57,7 @@ pub fn change<'a>(
             let highest = numbers.max().unwrap_or(0);
             let rules = match RuleReader::default().accept(dataset, listed, &seals).await {
                 Ok(current) => {
-                    let before =
-                        current.as_ref().map(|(revision, _)| revision.rules.clone()).unwrap_or_default();
+                    let before = current.as_ref().map_or_default(|(revision, _)| revision.rules.clone());
                     let rules = edit(Ok(before.clone()))?;
                     if rules == before {
                         // An earlier change was interrupted, or the writer of the tail has left out the seal.

@@ -36,7 +36,6 @@ const HISTORY: usize = 100;
 ///
 /// # Errors
 /// `NotFound` if the dataset does not exist; `Corrupt` if its rules are damaged or missing; `Untrusted` if the trust file does not vouch for them.
-#[must_use]
 pub fn read(dataset: &Dataset) -> BoxFuture<'_, Result<Option<Revision>>> {
     async move {
         let (_, seals) = Seal::of_dataset(&mut Tail::new(dataset.clone())).await?;
@@ -49,7 +48,6 @@ pub fn read(dataset: &Dataset) -> BoxFuture<'_, Result<Option<Revision>>> {
 ///
 /// # Errors
 /// Any error of the store.
-#[must_use]
 pub fn history(dataset: &Dataset) -> BoxFuture<'_, Result<Vec<Revision>>> {
     async move {
         let listed = dataset.list_rules().await?;

@@ -25,7 +25,7 @@ impl SchemaParts {
         if type_names.len() < 2 {
             return Ok(Self { separate: BTreeMap::new(), rest: schema });
         }
-        let (all, labels) = schema.map(|it| (it.to_declaration(), it.labels)).unwrap_or_default();
+        let (all, labels) = schema.map_or_default(|it| (it.to_declaration(), it.labels));
         let shared = shared_scopes(&all);
         let separate = type_names.iter().filter(|name| !shared.contains(**name));
         let mut separate: BTreeMap<&str, SchemaDeclaration> =

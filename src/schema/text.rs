@@ -77,7 +77,7 @@ impl Text<'_> {
                 }
             }),
             Node::Struct(definition) => {
-                let key = self.types.get(name).map(|record_type| self.key(record_type)).unwrap_or_default();
+                let key = self.types.get(name).map_or_default(|record_type| self.key(record_type));
                 self.block(format_args!("struct {short} @{id:#018x}{key}"), |text| {
                     text.members(name, definition);
                     text.nested(name, true);
@@ -124,7 +124,7 @@ impl Text<'_> {
     fn field(&mut self, scope: &str, parent: &StructDefinition, field: &Field) {
         let name = &field.name;
         let annotation = |name: &str, value: &Option<String>| {
-            value.as_ref().map(|value| format!(" ${name}({})", quoted(value))).unwrap_or_default()
+            value.as_ref().map_or_default(|value| format!(" ${name}({})", quoted(value)))
         };
         let original = annotation("name", &field.original_name);
         match &field.kind {
@@ -144,7 +144,7 @@ impl Text<'_> {
                 }
                 let references = annotation("references", &field.references);
                 let collection = self.schema.declared_collection(field);
-                let collection = collection.map(|collection| format!(" {collection}")).unwrap_or_default();
+                let collection = collection.map_or_default(|collection| format!(" {collection}"));
                 let label =
                     annotation("logical", &self.schema.logical(parent, field).map(ToString::to_string));
                 self.line(format_args!(

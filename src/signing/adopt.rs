@@ -59,8 +59,7 @@ impl Signer {
                 }
                 return Ok(Adoption { entry: tail.entry.clone(), is_new: false, table });
             }
-            Marker::admit_writer(&unchecked, tail.map(|tail| tail.entry.sequence).unwrap_or_default())
-                .await?;
+            Marker::admit_writer(&unchecked, tail.map_or_default(|tail| tail.entry.sequence)).await?;
             let stored_rules = if tail.is_some() { rules::read(&unchecked).await? } else { None };
             let signed = self.dataset.clone().with_keys(own_keys);
             let mut log = self.log(&signed, "adoption")?;

@@ -19,7 +19,6 @@ use crate::store::Dataset;
 ///
 /// # Errors
 /// As [`newest`](super::newest).
-#[must_use]
 pub fn unlisted_publishers(dataset: &Dataset) -> BoxFuture<'_, Result<Vec<(Version, Signed)>>> {
     async move {
         let (mut tail, mut unlisted) = (Tail::new(dataset.clone()), Vec::new());

@@ -194,7 +194,7 @@ pub(super) fn named<T: Record>(record: Mapped<T>) -> Result<T> {
     record.map_err(|error| error.within(T::DESCRIPTION.name).into())
 }
 
-fn index_values<'v>(values: &'v [Scalar<'_>]) -> Result<SmallVec<[IndexValue<'v>; 4]>> {
+fn index_values<'v>(values: &'v [Scalar<'_>]) -> Result<SmallVec<IndexValue<'v>, 4>> {
     let converted = values.iter().map(|value| {
         Ok(match value {
             Scalar::Null => IndexValue::Null,

@@ -137,7 +137,7 @@ impl State {
             asked: std::any::type_name::<K>(),
             declared: table.keys().described(),
         };
-        let mut values = SmallVec::<[KeyValue<'_>; 4]>::new();
+        let mut values = SmallVec::<KeyValue<'_>, 4>::new();
         for value in &stored {
             values.push(match value {
                 Scalar::Bool(value) => KeyValue::Bool(*value),

@@ -49,7 +49,7 @@ impl FieldWatch {
     pub(crate) fn connect(&self, dataset: Option<&str>, membership: Option<&Arc<Membership>>) {
         let mut watched = self.locked();
         watched.dataset = dataset.map(str::to_owned);
-        watched.membership = membership.map(Arc::downgrade).unwrap_or_default();
+        watched.membership = membership.map_or_default(Arc::downgrade);
     }
 
     /// Adds names, and updates the status and the report at once.

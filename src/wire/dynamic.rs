@@ -45,7 +45,7 @@ impl<'a> DynamicStruct<'a> {
     /// Returns the logical type of the field at a dotted path.
     #[cfg(feature = "serde")]
     pub(super) fn logical_at(self, path: &str) -> Option<&'a crate::schema::Logical> {
-        let (field, _) = Some(self).filter(|_| !self.schema.labels.is_empty())?.find(path).ok()??;
+        let (field, _) = (!self.schema.labels.is_empty()).then_some(self)?.find(path).ok()??;
         let has_field =
             |parent: &&StructDefinition| parent.fields.as_ptr_range().contains(&std::ptr::from_ref(field));
         self.schema.logical(self.schema.structs().iter().find(has_field)?, field)

@@ -7,6 +7,6 @@ pub(crate) fn words_of(bytes: &[u8]) -> Cow<'_, [u64]> {
     let whole = &bytes[..bytes.len() / 8 * 8];
     match bytemuck::try_cast_slice(whole) {
         Ok(words) => Cow::Borrowed(words),
-        Err(_unaligned) => Cow::Owned(whole.chunks_exact(8).map(bytemuck::pod_read_unaligned).collect()),
+        Err(_unaligned) => Cow::Owned(whole.as_chunks().0.iter().copied().map(u64::from_ne_bytes).collect()),
     }
 }

@@ -59,7 +59,7 @@ impl Searcher {
             tally.count("indexed a compaction");
         }
         self.check(&consumer.state(), context);
-        self.consumer = Some(consumer).filter(|_| all_fit || self.choices.chance(50));
+        self.consumer = (all_fit || self.choices.chance(50)).then_some(consumer);
     }
 
     /// Starts with the indexes of the last start, as far as they fit, so that their files are used again.

@@ -21,7 +21,7 @@ use crate::waiting::until;
 
 const ITEMS: u32 = 300;
 /// The consumer does not poll, so that the test knows of all its refreshes.
-const NEVER: Duration = Duration::from_secs(24 * 3600);
+const NEVER: Duration = Duration::from_hours(24);
 
 #[derive(Default)]
 struct Counts(Mutex<BTreeMap<&'static str, u64>>);

@@ -10,7 +10,8 @@ const LONGEST_RUN: Duration = Duration::from_secs(600);
 
 async fn run(example: &str, arguments: &[&str]) -> String {
     let test = std::env::current_exe().unwrap();
-    let folder = test.parent().unwrap().with_file_name("examples");
+    // A test is in `build/PACKAGE/HASH/out`.
+    let folder = test.ancestors().nth(5).unwrap().join("examples");
     let program = folder.join(format!("{example}{}", std::env::consts::EXE_SUFFIX));
     assert!(program.exists(), "{} is not built: run `cargo build --examples`", program.display());
     let running = Command::new(program).args(arguments).kill_on_drop(true).output();

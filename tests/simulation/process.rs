@@ -16,7 +16,7 @@ use crate::model::choices::Choices;
 use crate::roles::Role;
 use crate::world::{DATASET, World};
 
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+const DAY: Duration = Duration::from_hours(24);
 
 /// A program on a host, from its start to its end.
 pub(crate) struct Process {

@@ -122,7 +122,7 @@ impl Follower {
     }
 
     fn failing_for(&self) -> Duration {
-        self.failing_since.map(|since| since.elapsed()).unwrap_or_default()
+        self.failing_since.map_or_default(|since| since.elapsed())
     }
 
     /// Reports a failure that has lasted for the usual time and the `extra` one.

@@ -13,7 +13,7 @@ use crate::slot::Slot;
 /// as long.
 const FIRST_WAIT: Duration = Duration::from_secs(20);
 /// The server refuses a `lock_timeout` of 25 days.
-const LONGEST_WAIT: Duration = Duration::from_secs(7 * 24 * 3600);
+const LONGEST_WAIT: Duration = Duration::from_hours(7 * 24);
 
 /// The slot of a copy. Each variant has the name of the dataset's slot.
 #[derive(Clone, Copy)]

@@ -238,7 +238,7 @@ impl ChangeSource for PostgresSource {
 
     fn lacking_fields(&self) -> FieldsByType {
         let mapping = self.tables.as_ref().and_then(|tables| tables.mapping.as_ref());
-        mapping.map(|mapping| mapping.lacking.clone()).unwrap_or_default()
+        mapping.map_or_default(|mapping| mapping.lacking.clone())
     }
 
     fn write_records(&self, writer: &Writer, pages: &[Page]) -> hollowcast::Result<()> {

@@ -44,7 +44,7 @@ impl Consumers {
     }
 
     pub(crate) fn families(&self, handle: usize) -> Vec<Family> {
-        self.open.get(&handle).map(|(consumer, meter)| meter.families(consumer)).unwrap_or_default()
+        self.open.get(&handle).map_or_default(|(consumer, meter)| meter.families(consumer))
     }
 }
 

@@ -6,7 +6,7 @@ use hollowcast::schema::{Logical, Schema, TypeIndex};
 use hollowcast::state::{IndexValue, IntervalIndex, KeyBytes, Table};
 use napi::bindgen_prelude::{Array, Buffer, JsObjectValue};
 use napi::{Env, Unknown, ValueType};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::Addon;
 use crate::exports::Arguments;
@@ -147,7 +147,7 @@ impl Misfit {
     #[cold]
     fn failure(self, schema: &Schema, table: &Table) -> Failure {
         let name = table.name();
-        let fields = schema.find_type(name).map(|index| key_fields(schema, index)).unwrap_or_default();
+        let fields = schema.find_type(name).map_or_default(|index| key_fields(schema, index));
         Failure::wrong_type(match (self, &fields[..]) {
             (Self::Unsafe, _) => format!("a key of {name} is beyond the safe integers; pass it as a bigint"),
             (_, []) => format!("{name} has no key; iterate over its records, or declare an index"),
@@ -182,9 +182,9 @@ pub(crate) fn spell_address<'c>(
 }
 
 /// The values of a search in an index.
-pub(crate) struct Searched(SmallVec<[Owned; 2]>);
+pub(crate) struct Searched(SmallVec<Owned, 2>);
 
-pub(crate) type Values<'v> = SmallVec<[IndexValue<'v>; 2]>;
+pub(crate) type Values<'v> = SmallVec<IndexValue<'v>, 2>;
 
 enum Owned {
     Plain(IndexValue<'static>),
@@ -195,7 +195,7 @@ enum Owned {
 impl Searched {
     /// Reads one value, or an array of values.
     pub(crate) fn new(key: Unknown<'_>) -> Result<Self> {
-        let Some(array) = as_a::<Array<'_>>(key) else { return Ok(Self(smallvec![Owned::new(key)?])) };
+        let Some(array) = as_a::<Array<'_>>(key) else { return Ok(Self(SmallVec::from([Owned::new(key)?]))) };
         let values = (0..array.len().min(TOO_MANY_VALUES)).map(|at| Owned::new(array.get_element(at)?));
         values.collect::<Result<_>>().map(Self)
     }

@@ -129,7 +129,7 @@ impl Tapes {
 pub(crate) struct Tape<'c> {
     env: &'c Env,
     cells: Vec<f64>,
-    values: SmallVec<[Unknown<'c>; 4]>,
+    values: SmallVec<Unknown<'c>, 4>,
     /// Apart from other texts, because V8 then stores one byte for each character.
     ascii: Joined<u8>,
     wide: Joined<u16>,

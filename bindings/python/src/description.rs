@@ -45,7 +45,7 @@ fn describe_field(schema: &Schema, parent: &StructDefinition, field: &Field) -> 
     };
     let stored = json!({
         "scalar": scalar,
-        "label": schema.logical(parent, field).map(ToString::to_string).unwrap_or_default(),
+        "label": schema.logical(parent, field).map_or_default(ToString::to_string),
         "lists": lists,
         "struct": structure.map(|index| index.0),
         "collection": collection,

@@ -98,8 +98,7 @@ pub(crate) fn convert(
     label: Option<&Logical>,
 ) -> PyResult<()> {
     if may_need_conversion(value, stored) {
-        let arguments =
-            (&*value, schema.type_name(stored), label.map(Logical::to_string).unwrap_or_default());
+        let arguments = (&*value, schema.type_name(stored), label.map_or_default(Logical::to_string));
         *value = value.py().import("hollowcast._values")?.call_method1("key_field", arguments)?;
     }
     Ok(())

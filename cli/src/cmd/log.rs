@@ -260,7 +260,7 @@ impl Row<'_> {
             entry.target(DEFAULT_RING).version().to_string(),
             self.notes().join("; "),
             entry.writer.clone(),
-            manifest.map(changes_text).unwrap_or_default(),
+            manifest.map_or_default(changes_text),
             self.message().cloned().unwrap_or_default(),
         ]
     }

@@ -152,16 +152,15 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> 
     let deltas =
         if configuration.deltas == Some(Deltas::Fields) { "sends only changed fields\n" } else { "" };
     let parts = configuration.parts.filter(|parts| *parts > 1);
-    let parts = parts
-        .map(|parts| format!("lets consumers load one of up to {parts} partitions\n"))
-        .unwrap_or_default();
+    let parts =
+        parts.map_or_default(|parts| format!("lets consumers load one of up to {parts} partitions\n"));
     let packs = match configuration.packed_snapshots {
         Some(true) => "packs its snapshots\n",
         Some(false) => "does not pack its snapshots\n",
         None => "",
     };
     let [_, key] = configuration.open_dataset()?.signing_files();
-    let signs = key.map(|key| format!("signs with {}\n", key.display())).unwrap_or_default();
+    let signs = key.map_or_default(|key| format!("signs with {}\n", key.display()));
     Ok(format!(
         "publishes {from}\nto {dataset}\n{deltas}{parts}{packs}{signs}{refused}{rollout}keeps {kept}\nlistens on http://{}\n",
         http.listen

@@ -107,8 +107,7 @@ impl Retain {
         let Some(period) = self.max_age.map(Into::into).or(before) else { return };
         let verb = if self.dry_run && before != Some(period) { "would remember" } else { "remembers" };
         let replaced = before.filter(|before| *before != period);
-        let replaced =
-            replaced.map(|before| format!(" instead of {}", period_text(before))).unwrap_or_default();
+        let replaced = replaced.map_or_default(|before| format!(" instead of {}", period_text(before)));
         message(format_args!("the dataset {verb} a retention period of {}{replaced}", period_text(period)));
     }
 

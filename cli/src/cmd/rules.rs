@@ -124,7 +124,7 @@ impl RulesVerb {
             rules::read(&dataset).await?
         };
         show(revision.as_ref(), common.json)?;
-        let stored = revision.map(|revision| revision.rules).unwrap_or_default();
+        let stored = revision.map_or_default(|revision| revision.rules);
         stored.iter().filter_map(obstacle).for_each(message);
         let schema = schema_for(&stored, schema, newest_schema(&dataset, &chain, common)).await;
         let Some(newest) = newest.filter(|_| !stored.is_empty()) else { return Ok(exit::DONE) };
@@ -190,7 +190,7 @@ impl RulesVerb {
 }
 
 async fn stored_rules(dataset: &Dataset) -> hollowcast::Result<Vec<Rule>> {
-    Ok(rules::read(dataset).await?.map(|found| found.rules).unwrap_or_default())
+    Ok(rules::read(dataset).await?.map_or_default(|found| found.rules))
 }
 
 /// Returns `None` if there is no readable version. Rules can be set before the dataset is repaired.

@@ -288,7 +288,7 @@ fn rings_text(entry: &LogEntry) -> String {
     let rings = entry.targets.iter().map(|target| {
         let name = if target.ring == DEFAULT_RING { "default" } else { &target.ring };
         let hold = target.hold.as_ref().filter(|hold| !hold.reason.is_of_rollout());
-        let hold = hold.map(|hold| format!(" ({})", reason_text(hold.reason))).unwrap_or_default();
+        let hold = hold.map_or_default(|hold| format!(" ({})", reason_text(hold.reason)));
         format!("{name} at version {}{hold}", target.version())
     });
     rings.collect::<Vec<_>>().join(", ")

@@ -88,7 +88,7 @@ impl Verify {
                 bytes(checked.bytes),
                 signed.as_ref().map_or_else(|| "signatures not checked".to_owned(), signature_text),
             );
-            let line = line + &mirror.as_ref().map(mirror_text).unwrap_or_default();
+            let line = line + &mirror.as_ref().map_or_default(mirror_text);
             print((line + &unlisted.iter().map(publisher_text).collect::<Vec<_>>().concat()).as_bytes())?;
         }
         mirror.map_or(Ok(()), judge_mirror)?;

@@ -81,7 +81,7 @@ impl Listing {
                 for row in rows {
                     let mut cells = row.cells();
                     if let Some(place) = *signed_by {
-                        cells.insert(place, row.signature().map(Signature::text).unwrap_or_default());
+                        cells.insert(place, row.signature().map_or_default(Signature::text));
                     }
                     lines.push(cells);
                 }

@@ -75,7 +75,7 @@ impl Reader {
 
     /// Returns the next line; an empty one at the end.
     fn any_line(&mut self) -> String {
-        self.input.by_ref().lines().next().map(Result::unwrap).unwrap_or_default()
+        self.input.by_ref().lines().next().map_or_default(Result::unwrap)
     }
 
     /// Returns the next line that is not about the status.

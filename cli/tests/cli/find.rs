@@ -141,7 +141,7 @@ fn matches_are_counted_in_any_version() {
 #[test]
 fn a_limit_keeps_the_first_records_by_an_optional_number() {
     let stock = |id: i32| (id % 3 != 0).then_some(id * 7919 % 5003 - 2500);
-    let line = |id| format!("{id},{}\n", stock(id).map(|it| it.to_string()).unwrap_or_default());
+    let line = |id| format!("{id},{}\n", stock(id).map_or_default(|it| it.to_string()));
     let lines: String = (0..20_000).map(line).collect();
     let sandbox = Sandbox::new();
     sandbox.publish("a.csv", &format!("id,stock\n{lines}"), &["--type", "Part", "--key", "id"]).succeeds();

@@ -25,7 +25,7 @@ fn awaits(service: &Service, version: u64) {
 
 /// Returns a page, or an error with its status.
 fn page(service: &Service, parameters: &str, after: &Value) -> Value {
-    let after = after.as_str().map(|after| format!("&after={after}")).unwrap_or_default();
+    let after = after.as_str().map_or_default(|after| format!("&after={after}"));
     let parameters = parameters.replace('<', "%3C").replace('>', "%3E");
     let answer = service.get(&format!("/api/airports/Item?{parameters}{after}"));
     let mut page: Value = serde_json::from_str(answer.split_once("\r\n\r\n").unwrap().1).unwrap();

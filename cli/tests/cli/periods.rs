@@ -43,7 +43,7 @@ fn points() -> impl Iterator<Item = f64> {
 }
 
 fn table(bands: &[Band]) -> String {
-    let cell = |end: Option<i32>| end.map(|end| end.to_string()).unwrap_or_default();
+    let cell = |end: Option<i32>| end.map_or_default(|end| end.to_string());
     let rows = bands
         .iter()
         .enumerate()

@@ -43,9 +43,9 @@ pub fn folder_of(server: &'static str) -> Result<PathBuf, NotInstalled> {
 
 /// Finds a program that Cargo has built from a package of the workspace.
 pub fn built_program(name: &str, package: &str) -> anyhow::Result<PathBuf> {
-    // Tests are in a folder beside the programs.
+    // A test is in `build/PACKAGE/HASH/out`, below the folder of the programs.
     let folders = std::env::current_exe()?;
-    let mut candidates = folders.ancestors().skip(1).take(2).map(|folder| folder.join(name));
+    let mut candidates = folders.ancestors().skip(1).take(5).map(|folder| folder.join(name));
     let program = candidates.find(|program| program.is_file());
     program.with_context(|| format!("the program {name} is missing; run `cargo build -p {package}`"))
 }

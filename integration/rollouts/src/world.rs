@@ -137,8 +137,7 @@ impl World {
 
     pub(crate) async fn wait_for_all(&self, version: Version) -> Result<()> {
         let is_shown = within(30 * MINUTE, || self.hosts.iter().all(|host| host.shows(version))).await;
-        let why =
-            self.tail().0.rollout.map(|rollout| format!("; {rollout}; {}", rollout.why)).unwrap_or_default();
+        let why = self.tail().0.rollout.map_or_default(|rollout| format!("; {rollout}; {}", rollout.why));
         ensure!(is_shown, "some consumers do not show version {version} after half an hour{why}");
         Ok(())
     }

@@ -33,7 +33,6 @@ use cmd::Lifetime;
 
 /// Parses the command line and runs the command, with this text for `--version`. Only the binary knows the commit, so
 /// that this crate need not be compiled after each one.
-#[must_use]
 pub fn run(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
     let arguments = help::parse(|| Arguments::command().version(version), GROUPS, &line)

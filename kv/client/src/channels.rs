@@ -89,7 +89,7 @@ impl Channels {
     }
 
     fn open(&self, address: &str) -> Result<transport::Channel> {
-        let credentials = self.tls().map(|tls| Arc::downgrade(&tls.credentials())).unwrap_or_default();
+        let credentials = self.tls().map_or_default(|tls| Arc::downgrade(&tls.credentials()));
         let mut open = self.open.lock();
         if let Some((channel, _)) = open.get(address).filter(|(_, used)| used.ptr_eq(&credentials)) {
             return Ok(channel.clone());

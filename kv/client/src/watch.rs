@@ -21,7 +21,6 @@ impl Client {
     /// Reports each change after a position once, or each change from the first poll on. The first item has only the position.
     ///
     /// The watch outlasts elections, moves and outages. It ends with [`HistoryGone`](crate::ErrorKind::HistoryGone) if it falls too far behind.
-    #[must_use]
     pub fn watch(
         &self,
         selection: Selection,

@@ -92,7 +92,7 @@ impl Classify for Mismatch {
             Self::NarrowFile { file, column, archive: None, fill, allow } => {
                 let facts = format!("{file} lacks the column {column} of the other files");
                 let refusal = Message::new(facts) + "; add it, or " + allow.clone() + " to store null";
-                refusal + fill.as_ref().map(if_renamed).unwrap_or_default()
+                refusal + fill.as_ref().map_or_default(if_renamed)
             }
             Self::OnlySchema { files } => {
                 let facts = Message::new(format!("{files}: no records: check the source, or "));

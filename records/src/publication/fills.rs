@@ -16,7 +16,7 @@ use crate::ingest::{Fill, Source};
 impl TypeInput {
     /// Returns the options of the type. They are the same for all its files.
     pub(super) fn fills(&self) -> &[Fill] {
-        self.sources.first().map(Source::fills).unwrap_or_default()
+        self.sources.first().map_or_default(Source::fills)
     }
 
     /// Refuses options that are malformed or contradict each other.

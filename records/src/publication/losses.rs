@@ -42,7 +42,7 @@ impl LossCheck<'_> {
         let names =
             |file: &ObjectShape| file.members().iter().map(|it| it.name.clone()).collect::<BTreeSet<_>>();
         let all: BTreeSet<_> = files.iter().flat_map(names).collect();
-        let stored = self.stored.map(|stored| top_level_fields(stored, &input.name)).unwrap_or_default();
+        let stored = self.stored.map_or_default(|stored| top_level_fields(stored, &input.name));
         let fields_of =
             |column: &str| stored.iter().find(|(name, _)| *name == column).map(|(_, fields)| fields);
         let unfilled = self.unfilled_columns(&input.name);
@@ -142,7 +142,7 @@ impl LossCheck<'_> {
 
     /// Returns the top-level columns whose loss the dataset has accepted.
     pub(super) fn unfilled_columns(self, type_name: &str) -> BTreeSet<String> {
-        let stored = self.stored.map(|stored| top_level_fields(stored, type_name)).unwrap_or_default();
+        let stored = self.stored.map_or_default(|stored| top_level_fields(stored, type_name));
         let is_listed = |field: &String| self.remembered.unfilled.contains(type_name, field);
         let unfilled = stored.into_iter().filter(|(_, fields)| fields.iter().all(is_listed));
         unfilled.map(|(column, _)| column.to_owned()).collect()

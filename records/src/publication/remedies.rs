@@ -83,7 +83,7 @@ impl TypeInput {
 /// Returns the types with a usual pattern that read a text. Those that begin with the month come first, then the day,
 /// then the year.
 fn usual_patterns(text: &str) -> Vec<(String, DatePattern)> {
-    let usual = ApparentType::of([text.to_owned()]).map(|it| it.name().to_owned()).unwrap_or_default();
+    let usual = ApparentType::of([text.to_owned()]).map_or_default(|it| it.name().to_owned());
     let swapped = usual.replace("(%m/%d", "(%d/%m").replace("(%m-%d", "(%d-%m");
     let year_first = swapped
         .replace("%d/%m/%y", "%y/%m/%d")

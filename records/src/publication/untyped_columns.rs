@@ -26,7 +26,7 @@ pub(super) fn naming_all(
     let mut has_whole_object = false;
     while found.len() < MAX_COLUMNS {
         let Some((mut column, mut to)) = advised_types(&message).into_iter().next() else { break };
-        let object = column.split_once('.').map(|(object, _)| object.to_owned()).unwrap_or_default();
+        let object = column.split_once('.').map_or_default(|(object, _)| object.to_owned());
         let is_inside = |name: &String| name.starts_with(&format!("{object}."));
         if found.iter().filter(|(name, _)| is_inside(name)).count() == MAX_NESTED_COLUMNS
             && !observed.key.iter().any(is_inside)

@@ -85,7 +85,7 @@ impl TypeFills {
         Self {
             pairs,
             switched: Vec::new(),
-            key: stored.find_type(type_name).map(|index| stored.key_names(index)).unwrap_or_default(),
+            key: stored.find_type(type_name).map_or_default(|index| stored.key_names(index)),
         }
     }
 

@@ -17,11 +17,11 @@ use crate::cold_start::{ColdStart, is_damage};
 use crate::status::until;
 
 /// The pause after a check that has succeeded.
-const PAUSE: Duration = Duration::from_secs(30 * 60);
+const PAUSE: Duration = Duration::from_mins(30);
 /// The pause after any other check, so that a repair shows soon.
 const RETRY: Duration = Duration::from_secs(60);
 /// The longest time of a check.
-const TIME_LIMIT: Duration = Duration::from_secs(10 * 60);
+const TIME_LIMIT: Duration = Duration::from_mins(10);
 
 /// Checks the served versions now and from time to time, until the returned handle is dropped.
 pub fn begin(dataset: &Dataset, metrics: &Arc<ProducerMetrics>) -> AbortOnDropHandle<()> {

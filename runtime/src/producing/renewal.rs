@@ -10,9 +10,9 @@ use hollowcast::{Dataset, Result};
 use tokio_util::task::AbortOnDropHandle;
 
 /// The age at which a signature is renewed.
-const IDLE: Duration = Duration::from_secs(60 * 60);
+const IDLE: Duration = Duration::from_hours(1);
 /// The time between two looks at the age.
-const PAUSE: Duration = Duration::from_secs(5 * 60);
+const PAUSE: Duration = Duration::from_mins(5);
 
 /// Starts to renew the signature whenever it is an hour old, until the returned handle is dropped. An unsigned dataset costs no request.
 pub fn begin(dataset: &Dataset) -> AbortOnDropHandle<()> {

@@ -17,7 +17,7 @@ use super::{Diagnosis, time_text};
 /// The time in which a controller judges a new ring: its pause of 5 s, and 10 s for its checks.
 pub const CONTROLLER_NOTICE: Duration = Duration::from_secs(15);
 /// A stage that takes this much longer than its wait needs a person. The alert `HollowcastRolloutWaiting` has the same limit.
-const OVERDUE: Duration = Duration::from_secs(900);
+const OVERDUE: Duration = Duration::from_mins(15);
 
 impl Diagnosis {
     pub(super) fn check_holds(&mut self, entry: &LogEntry) {

@@ -16,7 +16,6 @@ pub(crate) const LOOKUP: &str = "/api/{dataset}/{type}/{key}";
 /// Returns the shortcut for `GET /api/{dataset}/{type}/{key}`. A lookup takes less time than the layers of the router.
 ///
 /// It answers only if it finds the record in the current version. The router answers all other requests, so that it alone knows errors and parameters.
-#[must_use]
 pub(crate) fn shortcut(datasets: Datasets, guard: &Guard) -> Shortcut {
     let (datasets, token, places) = (Guarded::new(datasets), guard.token(), guard.places());
     let counter = guard.counter(LOOKUP, StatusCode::OK);

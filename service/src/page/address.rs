@@ -61,9 +61,9 @@ pub(super) fn fits_path(segment: &str) -> bool {
     !matches!(segment, "" | "." | "..")
 }
 
-impl maud::Render for Address {
-    fn render_to(&self, out: &mut String) {
-        self.text.as_str().render_to(out);
+impl maud::ToHtml for Address {
+    fn append_html_to(&self, output: &mut maud::Output) {
+        output.push(&self.text);
     }
 }
 

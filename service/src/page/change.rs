@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use hollowcast_records::Field;
 use hollowcast_records::internal::describe::values::ValueChange;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 
 use super::address::Address;
@@ -44,7 +44,7 @@ impl Extent {
     }
 
     /// Shows the value before and after.
-    pub(super) fn sides(&self, change: &ValueChange<'_>) -> [Markup; 2] {
+    pub(super) fn sides(&self, change: &ValueChange<'_>) -> [Html; 2] {
         let whole = |side: Side, value: Option<&RawValue>| match value {
             Some(value) => match json::line(value) {
                 line if line.is_empty() || value.get() == "null" => side.mark(&json::short(value)),
@@ -75,7 +75,7 @@ impl Extent {
     }
 
     /// Shows a change in one line.
-    pub(super) fn in_line(&self, change: &ValueChange<'_>) -> Markup {
+    pub(super) fn in_line(&self, change: &ValueChange<'_>) -> Html {
         let [from, to] = self.sides(change);
         match (change.from, change.to) {
             (Some(_), Some(_)) => html! { (from) " → " (to) },
@@ -85,7 +85,7 @@ impl Extent {
     }
 
     /// Marks the part between the common start and the common end of two texts, whose lengths are given.
-    fn texts(&self, from: &str, to: &str, (start, end): (usize, usize)) -> [Markup; 2] {
+    fn texts(&self, from: &str, to: &str, (start, end): (usize, usize)) -> [Html; 2] {
         [(Side::Old, from, to), (Side::New, to, from)].map(|(side, text, other)| {
             let end = text.len() - end;
             let first = text[..start].char_indices().rev().nth(CONTEXT).map_or(0, |(at, _)| at);
@@ -101,7 +101,7 @@ impl Extent {
         })
     }
 
-    fn marked(&self, side: Side, text: &str) -> Markup {
+    fn marked(&self, side: Side, text: &str) -> Html {
         let left_out = text.chars().skip(self.longest).count() as u64;
         html! {
             (side.mark(&text::changed(text, self.longest)))
@@ -117,7 +117,7 @@ enum Side {
 }
 
 impl Side {
-    fn mark(self, content: &Markup) -> Markup {
+    fn mark(self, content: &Html) -> Html {
         match self {
             Self::Old => html! { del { (content) } },
             Self::New => html! { ins { (content) } },
@@ -126,8 +126,8 @@ impl Side {
 }
 
 /// Shows the way to a value. An index says little, so the first field of that element follows.
-pub(super) fn place(change: &ValueChange<'_>) -> Markup {
-    let fields = change.element.map(Json::fields).unwrap_or_default();
+pub(super) fn place(change: &ValueChange<'_>) -> Html {
+    let fields = change.element.map_or_default(Json::fields);
     let first = fields.first().filter(|(name, _)| !change.path.ends_with(&format!("].{name}")));
     html! {
         @for part in json::start(&change.path, 200).split_inclusive('.') { (text::changed(part, part.len())) wbr; }

@@ -1,6 +1,6 @@
 //! The chart of versions. The table below it says the same in numbers.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::counts;
 use super::subject::Subject;
@@ -22,7 +22,7 @@ struct Column<'a> {
 }
 
 /// Shows what each version did. The first version, which added everything, would dwarf all others, so it has no bars. Alone it has no chart.
-pub(super) fn of(subject: &Subject, versions: &[VersionSummary]) -> Markup {
+pub(super) fn of(subject: &Subject, versions: &[VersionSummary]) -> Html {
     let columns: Vec<_> = versions.iter().rev().map(Column::new).collect();
     if columns.iter().all(|column| column.sent == 0) {
         return html! {};
@@ -62,7 +62,7 @@ impl<'a> Column<'a> {
         Self { version, changes: changes.unwrap_or_default(), sent: version.delta_bytes.unwrap_or(0) }
     }
 
-    fn draw(&self, subject: &Subject, index: usize, width: f64, scale: [u64; 3], columns: usize) -> Markup {
+    fn draw(&self, subject: &Subject, index: usize, width: f64, scale: [u64; 3], columns: usize) -> Html {
         let number = self.version.version;
         let left = index as f64 * width;
         let address = subject.changes_of(number).unwrap_or_else(|| subject.address(&[]));
@@ -107,7 +107,7 @@ impl<'a> Column<'a> {
 }
 
 /// Draws a bracket from each version that restored an older one to that version.
-fn ways_back(columns: &[Column<'_>], width: f64) -> Markup {
+fn ways_back(columns: &[Column<'_>], width: f64) -> Html {
     let find = |number: u64| columns.iter().position(|column| column.version.version == number);
     let middle = |index: usize| (index as f64 + 0.5) * width;
     let ways = columns.iter().enumerate().filter_map(|(to, column)| {

@@ -1,6 +1,6 @@
 //! Numbers of added, removed and changed records. A zero is left out.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::words::number;
 use crate::read::answers::{ChangeCounts, VersionSummary};
@@ -23,12 +23,12 @@ pub(super) fn records(version: &VersionSummary) -> u64 {
 }
 
 /// Shows the counts as three cells of a table.
-pub(super) fn cells(counts: Option<ChangeCounts>) -> Markup {
+pub(super) fn cells(counts: Option<ChangeCounts>) -> Html {
     html! { @for (class, text) in labelled(counts) { td.n.(class) { (text) } } }
 }
 
 /// Shows the counts in a line of text.
-pub(super) fn in_line(counts: Option<ChangeCounts>) -> Markup {
+pub(super) fn in_line(counts: Option<ChangeCounts>) -> Html {
     html! {
         @for (class, text) in labelled(counts) {
             @if !text.is_empty() { " " span.count.(class) { (text) } }

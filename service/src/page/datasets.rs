@@ -1,7 +1,7 @@
 //! The front page: is anything old, held or refused, and what happened?
 
 use hollowcast_records::internal::shell::quoted;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::Address;
 use super::events;
@@ -22,7 +22,7 @@ pub(super) fn page(
     sources: &[String],
     home: Home<'_>,
     clock: Clock,
-) -> Markup {
+) -> Html {
     let live = live::of_all(datasets, clock);
     Frame { trail: Vec::new(), live, json: Some(Address::front()) }.around(html! {
         div {
@@ -38,7 +38,7 @@ pub(super) fn page(
 }
 
 /// Names the datasets that need a look, and says so if none does.
-fn answer(datasets: &[DatasetStatus], home: Home<'_>) -> Markup {
+fn answer(datasets: &[DatasetStatus], home: Home<'_>) -> Html {
     let sentences: Vec<_> = datasets
         .iter()
         .filter_map(|dataset| {
@@ -78,7 +78,7 @@ fn all(datasets: usize) -> String {
     }
 }
 
-fn table(datasets: &[DatasetStatus], home: Home<'_>, clock: Clock) -> Markup {
+fn table(datasets: &[DatasetStatus], home: Home<'_>, clock: Clock) -> Html {
     html! {
         div.scroll tabindex="0" role="region" aria-label="Datasets" {
             table.fold.datasets {
@@ -97,7 +97,7 @@ fn table(datasets: &[DatasetStatus], home: Home<'_>, clock: Clock) -> Markup {
     }
 }
 
-fn row(dataset: &DatasetStatus, home: Home<'_>, clock: Clock) -> Markup {
+fn row(dataset: &DatasetStatus, home: Home<'_>, clock: Clock) -> Html {
     let current = dataset.current.as_ref();
     html! {
         tr {
@@ -112,7 +112,7 @@ fn row(dataset: &DatasetStatus, home: Home<'_>, clock: Clock) -> Markup {
     }
 }
 
-fn readers_get(dataset: &DatasetStatus, clock: Clock) -> Markup {
+fn readers_get(dataset: &DatasetStatus, clock: Clock) -> Html {
     let Some(current) = &dataset.current else {
         return match &dataset.problem {
             Some(problem) => {
@@ -148,7 +148,7 @@ fn readers_get(dataset: &DatasetStatus, clock: Clock) -> Markup {
     }
 }
 
-fn happened(events: &[(String, Event)], clock: Clock) -> Markup {
+fn happened(events: &[(String, Event)], clock: Clock) -> Html {
     html! {
         section {
             h2 { "Recent activity " small.soft { "UTC" } }
@@ -171,7 +171,7 @@ fn happened(events: &[(String, Event)], clock: Clock) -> Markup {
     }
 }
 
-fn nothing(sources: &[String]) -> Markup {
+fn nothing(sources: &[String]) -> Html {
     let Some(place) = sources.first().map(|source| source.trim_end_matches("/*")) else {
         return html! { div.blank data-again="5" { p { strong { "There are no datasets that you can access." } } } };
     };

@@ -1,6 +1,6 @@
 //! The difference between two versions: what changed, and is it what was meant?
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::Address;
 use super::change::{self, Extent};
@@ -48,7 +48,7 @@ pub(super) struct Comparison<'a> {
 
 impl Comparison<'_> {
     /// Shows the difference. `timeline` has the newer version, and those after it that may have undone it.
-    pub(super) fn page(&self, timeline: &Timeline) -> Markup {
+    pub(super) fn page(&self, timeline: &Timeline) -> Html {
         let Self { subject, difference, excerpt, .. } = *self;
         let (from, to) = (difference.from, difference.to);
         let newer = timeline.versions.iter().find(|version| version.version == to);
@@ -88,7 +88,7 @@ impl Comparison<'_> {
         self.address().with("type", Some(&changes.name)).with("kind", Some(kind))
     }
 
-    fn answer(&self, newer: Option<&VersionSummary>) -> Markup {
+    fn answer(&self, newer: Option<&VersionSummary>) -> Html {
         let difference = self.difference;
         let changed: Vec<_> =
             difference.types.iter().filter(|changes| changes.counts != ChangeCounts::default()).collect();
@@ -123,7 +123,7 @@ impl Comparison<'_> {
         }
     }
 
-    fn sections(&self, changes: &TypeDifference) -> Markup {
+    fn sections(&self, changes: &TypeDifference) -> Html {
         let Difference { from, to, ref types } = *self.difference;
         let ChangeCounts { added, removed, changed } = changes.counts;
         let sections = [
@@ -153,7 +153,7 @@ impl Comparison<'_> {
         }
     }
 
-    fn pages(&self, changes: &TypeDifference, kind: &str, total: u64, shown: u64) -> Markup {
+    fn pages(&self, changes: &TypeDifference, kind: &str, total: u64, shown: u64) -> Html {
         let list = self.list(changes, kind);
         html! {
             @if shown < total {
@@ -171,7 +171,7 @@ impl Comparison<'_> {
     }
 
     /// Shows changed records field by field.
-    fn changed_records(&self, changes: &TypeDifference) -> Markup {
+    fn changed_records(&self, changes: &TypeDifference) -> Html {
         html! {
             @if self.excerpt.focus == Focus::Overview {
                 ul.facets aria-label="Changed fields, least frequent first" {
@@ -200,7 +200,7 @@ impl Comparison<'_> {
         }
     }
 
-    fn changed_record(&self, changes: &TypeDifference, KeyedChange { key, change }: &KeyedChange) -> Markup {
+    fn changed_record(&self, changes: &TypeDifference, KeyedChange { key, change }: &KeyedChange) -> Html {
         let Change::Changed { fields } = change else { return html! {} };
         let record = self.subject.record_in(Some(self.difference.to), &changes.name, key);
         let all = of_record(self.address(), &changes.name, key);
@@ -239,7 +239,7 @@ impl Comparison<'_> {
         records: &[KeyedChange],
         version: u64,
         label: &str,
-    ) -> Markup {
+    ) -> Html {
         let key: &[String] = match &changes.key_change {
             Some(change) if version == self.difference.from => &change.from,
             _ => &changes.key,
@@ -261,7 +261,7 @@ pub(super) fn mistake(
     subject: &Subject,
     Parameters { from, to, .. }: &Parameters,
     error: &ReadError,
-) -> Markup {
+) -> Html {
     subject.render(Page {
         tab: Tab::Compare,
         trail: vec![("Compare".to_owned(), subject.address_in(None, &["diff"]))],
@@ -274,7 +274,7 @@ pub(super) fn mistake(
     })
 }
 
-fn key_change(changes: &TypeDifference) -> Markup {
+fn key_change(changes: &TypeDifference) -> Html {
     let Some(change) = &changes.key_change else { return html! {} };
     html! {
         div.notice.held {
@@ -284,7 +284,7 @@ fn key_change(changes: &TypeDifference) -> Markup {
     }
 }
 
-fn origin(subject: &Subject, newer: &VersionSummary) -> Markup {
+fn origin(subject: &Subject, newer: &VersionSummary) -> Html {
     html! {
         p.soft {
             @if let Some(reason) = events::reason(newer) { bdi { (reason) } ". " }
@@ -294,7 +294,7 @@ fn origin(subject: &Subject, newer: &VersionSummary) -> Markup {
     }
 }
 
-fn undo(subject: &Subject, timeline: &Timeline, newer: &VersionSummary) -> Markup {
+fn undo(subject: &Subject, timeline: &Timeline, newer: &VersionSummary) -> Html {
     let Some(undo) = Undo::of(newer, timeline) else { return html! {} };
     html! {
         div.notice.removed {
@@ -315,7 +315,7 @@ fn undo(subject: &Subject, timeline: &Timeline, newer: &VersionSummary) -> Marku
 }
 
 /// Shows the form that chooses two versions.
-pub(super) fn choice(subject: &Subject, from: &str, to: &str) -> Markup {
+pub(super) fn choice(subject: &Subject, from: &str, to: &str) -> Html {
     let hint = format!("A number up to {}, latest, or a time", subject.dataset.newest);
     let field = |name: &str, label: &str, value: &str| {
         html! {

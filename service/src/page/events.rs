@@ -1,13 +1,13 @@
 //! Sentences about events.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::words::{Units, duration};
 use super::{counts, holds, refusal, rollout};
 use crate::read::answers::{Event, EventKind, VersionSummary};
 
 /// Tells an event in one line.
-pub(super) fn told(event: &Event) -> Markup {
+pub(super) fn told(event: &Event) -> Html {
     match &event.what {
         EventKind::Published(version) => html! {
             "Version " (version.version) @if let Some(reason) = reason(version) { ": " bdi { (reason) } }
@@ -62,5 +62,5 @@ pub(super) fn sentence(message: &str) -> String {
         return message.to_owned();
     }
     let mut characters = message.chars();
-    characters.next().map(|first| first.to_uppercase().chain(characters).collect()).unwrap_or_default()
+    characters.next().map_or_default(|first| first.to_uppercase().chain(characters).collect())
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::http::{StatusCode, header::RETRY_AFTER};
 use axum::response::{IntoResponse, Response};
 use hollowcast_records::internal::shell::quoted;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::Address;
 use super::frame::Frame;
@@ -20,14 +20,14 @@ const NO_MEMORY: &str = "Not enough memory for this page";
 pub(super) struct Failure {
     status: StatusCode,
     retry_after: Option<Duration>,
-    page: Markup,
+    page: Html,
 }
 
 /// The texts of a page about an error.
 struct Told {
-    heading: Markup,
-    answer: Markup,
-    help: Markup,
+    heading: Html,
+    answer: Html,
+    help: Html,
 }
 
 impl Failure {
@@ -58,17 +58,17 @@ impl Failure {
     }
 
     /// As [`Failure::of`], with other things that the visitor can do.
-    pub(super) fn with_help(subject: &Subject, error: &ReadError, help: Markup) -> Self {
+    pub(super) fn with_help(subject: &Subject, error: &ReadError, help: Html) -> Self {
         Self::told(subject, error, Told { help, ..tell(subject, error) })
     }
 
     /// A page that lets the visitor correct a form.
-    pub(super) fn mistake(page: Markup) -> Self {
+    pub(super) fn mistake(page: Html) -> Self {
         Self { status: StatusCode::BAD_REQUEST, retry_after: None, page }
     }
 
     /// An address that leads nowhere, or with parameters that cannot be read.
-    pub(super) fn plain(status: StatusCode, heading: &str, answer: Markup) -> Self {
+    pub(super) fn plain(status: StatusCode, heading: &str, answer: Html) -> Self {
         let content = html! {
             div { h1 { (heading) } p.answer { (answer) } }
             p { a href=(Address::front()) { "All datasets" } }
@@ -174,7 +174,7 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
 }
 
 /// Lets the page try again. Without the script, the visitor does.
-fn again(seconds: u64) -> Markup {
+fn again(seconds: u64) -> Html {
     html! { p.soft data-again=(seconds) { "This page retries every " (seconds) " seconds. " a href="" { "Try now" } } }
 }
 

@@ -1,12 +1,12 @@
 //! The section of the schema page that tells who reads which field.
 
 use hollowcast_records::internal::describe::fields::FieldUse;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::read::FieldReaders;
 
 /// Lists the fields that a program names or that are not filled. `found` may be the reason why that is unknown.
-pub(super) fn section(found: &Result<FieldReaders, String>) -> Markup {
+pub(super) fn section(found: &Result<FieldReaders, String>) -> Html {
     html! {
         section #readers {
             h2 { "Field usage" }
@@ -18,7 +18,7 @@ pub(super) fn section(found: &Result<FieldReaders, String>) -> Markup {
     }
 }
 
-fn readers(FieldReaders { uses, undeclared }: &FieldReaders) -> Markup {
+fn readers(FieldReaders { uses, undeclared }: &FieldReaders) -> Html {
     let is_unfilled = |field: &FieldUse| field.is_filled == Some(false);
     let listed: Vec<_> =
         uses.iter().filter(|field| is_unfilled(field) || !field.readers.is_empty()).collect();

@@ -1,13 +1,13 @@
 //! The findings of `hollowcast status`.
 
 use hollowcast_runtime::status::{Diagnosis, Severity};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::events::sentence;
 use super::{json, refusal, text};
 use crate::read::answers::Refusal;
 
-pub(super) fn notices(found: &Diagnosis, last_refusal: Option<&Refusal>) -> Markup {
+pub(super) fn notices(found: &Diagnosis, last_refusal: Option<&Refusal>) -> Html {
     let colour = |severity| match severity {
         Severity::Damage => "removed",
         Severity::Problem => "alert",

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hollowcast_records::internal::shell::quoted;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::Address;
 use super::events::sentence;
@@ -21,7 +21,7 @@ pub(super) fn address(subject: &Subject) -> Address {
     Address::new(&[&subject.dataset.name, "fleet"])
 }
 
-pub(super) fn page(subject: &Subject, fleet: &Readers) -> Markup {
+pub(super) fn page(subject: &Subject, fleet: &Readers) -> Html {
     let readers = count(fleet.total as u64, "consumer");
     subject.render(Page {
         tab: Tab::Fleet,
@@ -40,7 +40,7 @@ pub(super) fn page(subject: &Subject, fleet: &Readers) -> Markup {
     })
 }
 
-fn table(subject: &Subject, fleet: &Readers) -> Markup {
+fn table(subject: &Subject, fleet: &Readers) -> Html {
     html! {
         ul.facets {
             @for (version, readers) in fleet.versions.iter().rev().take(VERSIONS) {
@@ -72,7 +72,7 @@ fn table(subject: &Subject, fleet: &Readers) -> Markup {
     }
 }
 
-fn row(member: &Reader, is_signed: bool) -> Markup {
+fn row(member: &Reader, is_signed: bool) -> Html {
     html! {
         tr {
             th scope="row" { bdi { (member.name) } " " bdi.soft { (member.host) } }
@@ -95,7 +95,7 @@ fn row(member: &Reader, is_signed: bool) -> Markup {
     }
 }
 
-fn nobody(subject: &Subject) -> Markup {
+fn nobody(subject: &Subject) -> Html {
     html! {
         div.blank {
             p.soft { "A consumer appears here if it has a name and permission to write to " code { "fleet/" } " in the dataset. To start a named consumer:" }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::visit::Visit;
 use super::{PATIENCE, text};
@@ -13,7 +13,7 @@ use crate::read::answers::{Change, RecordPage};
 const PATIENCE_WITHOUT_MATCHES: Duration = Duration::from_secs(1);
 
 /// Looks the text of a search up in the history, if it may be a key that the version lacks.
-pub(super) async fn notice(visit: &Visit, view: &View, found: &RecordPage) -> Markup {
+pub(super) async fn notice(visit: &Visit, view: &View, found: &RecordPage) -> Html {
     let Visit { subject, parameters, names, .. } = visit;
     let (type_name, key, has_matches) = (&names.type_name, parameters.q.trim(), !found.records.is_empty());
     let is_filter = has_matches && key.contains([' ', '=', '<', '>']);

@@ -1,6 +1,6 @@
 //! The frame of all pages: where the visitor is, how fresh the data is, and where the same is as JSON.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::address::Address;
 use super::assets::{SCRIPT, STYLE};
@@ -15,14 +15,14 @@ pub(super) struct Frame {
     /// Names and addresses of the pages from the front page, which is left out, to this one.
     pub(super) trail: Vec<(String, Address)>,
     /// How fresh the data is, see [`super::live`].
-    pub(super) live: Markup,
+    pub(super) live: Html,
     /// The address of the answer whose JSON is the same; none if there is no such answer.
     pub(super) json: Option<Address>,
 }
 
 impl Frame {
     /// Returns the whole document with `content` as its main part.
-    pub(super) fn around(&self, content: Markup) -> Markup {
+    pub(super) fn around(&self, content: Html) -> Html {
         html! {
             (DOCTYPE)
             html lang="en" {
@@ -54,7 +54,7 @@ impl Frame {
         names.chain(["Hollowcast"]).collect::<Vec<_>>().join(" · ")
     }
 
-    fn breadcrumbs(&self) -> Markup {
+    fn breadcrumbs(&self) -> Html {
         let current = |index| (index == self.trail.len()).then_some("page");
         html! {
             nav aria-label="Breadcrumb" {
@@ -62,7 +62,7 @@ impl Frame {
                     li {
                         a href="/" aria-current=[current(0)] {
                             svg width="16" height="16" viewBox="0 0 16 16" aria-hidden="true" {
-                                path d=(PreEscaped(MARK)) fill="none" stroke="currentColor" stroke-width="2" stroke-linecap="round" {}
+                                path d=(Html::from_already_escaped_const(MARK)) fill="none" stroke="currentColor" stroke-width="2" stroke-linecap="round" {}
                             }
                             "Hollowcast"
                         }

@@ -1,6 +1,6 @@
 //! Says who is kept at a version, and why.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::rollout;
 use super::subject::Subject;
@@ -21,7 +21,7 @@ pub(super) fn headline(hold: &Hold) -> String {
 }
 
 /// Names the version of a page, and all that keeps consumers from the newest one.
-pub(super) fn standing(subject: &Subject) -> Markup {
+pub(super) fn standing(subject: &Subject) -> Html {
     let (dataset, Some(shown), Some(current)) = (&subject.dataset, &subject.shown, &subject.dataset.current)
     else {
         return html! {};

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use indexmap::{IndexMap, IndexSet};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -57,7 +57,7 @@ impl<'a> Json<'a> {
 }
 
 /// Shows a value in one line.
-pub(super) fn short(value: &RawValue) -> Markup {
+pub(super) fn short(value: &RawValue) -> Html {
     match Json::parse(value) {
         Json::Null => none("null"),
         Json::List(items) if items.is_empty() => none("none"),
@@ -80,11 +80,11 @@ pub(super) fn line(value: &RawValue) -> String {
 }
 
 /// Shows all of a value, with tables for lists of objects.
-pub(super) fn whole(value: &RawValue) -> Markup {
+pub(super) fn whole(value: &RawValue) -> Html {
     nested(value, 0)
 }
 
-fn nested(value: &RawValue, depth: usize) -> Markup {
+fn nested(value: &RawValue, depth: usize) -> Html {
     match Json::parse(value) {
         Json::Null => none("null"),
         Json::Literal(text) => html! { (text) },
@@ -100,7 +100,7 @@ fn nested(value: &RawValue, depth: usize) -> Markup {
     }
 }
 
-fn long_text(text: &str) -> Markup {
+fn long_text(text: &str) -> Html {
     let is_cut = text.chars().nth(LONGEST_TEXT).is_some();
     html! {
         span.text { (text::cut(text, LONGEST_TEXT)) }
@@ -108,7 +108,7 @@ fn long_text(text: &str) -> Markup {
     }
 }
 
-fn list(items: &[&RawValue], depth: usize) -> Markup {
+fn list(items: &[&RawValue], depth: usize) -> Html {
     let rows: Vec<_> = items.iter().map(|item| Json::fields(item)).collect();
     if rows.iter().any(IndexMap::is_empty) {
         return html! { ul.inner { @for item in items { li { (nested(item, depth)) } } } };
@@ -126,7 +126,7 @@ fn list(items: &[&RawValue], depth: usize) -> Markup {
     }
 }
 
-fn none(text: &str) -> Markup {
+fn none(text: &str) -> Html {
     html! { span.none { (text) } }
 }
 

@@ -1,6 +1,6 @@
 //! The links from a record to its targets, and to the records that refer to it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::subject::Subject;
 use super::text;
@@ -11,7 +11,7 @@ use crate::read::links::{Links, Referrers, Targets};
 const LONGEST_KEY: usize = 120;
 
 /// Shows the links of a record, if it has any.
-pub(super) fn of_record(subject: &Subject, links: &Links) -> Markup {
+pub(super) fn of_record(subject: &Subject, links: &Links) -> Html {
     let search = |referrers: &Referrers| {
         subject.address_in(subject.kept_version(), &[&referrers.type_name]).with("q", Some(&referrers.filter))
     };
@@ -31,7 +31,7 @@ pub(super) fn of_record(subject: &Subject, links: &Links) -> Markup {
     }
 }
 
-fn targets(subject: &Subject, field: &Targets) -> Markup {
+fn targets(subject: &Subject, field: &Targets) -> Html {
     html! {
         ul.inner {
             @for (key, is_missing) in &field.keys {

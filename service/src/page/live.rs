@@ -4,7 +4,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::Address;
 use super::holds;
@@ -12,20 +12,20 @@ use super::words::{Clock, Units};
 use crate::read::answers::DatasetStatus;
 
 /// A part of the header that the script keeps up to date.
-pub(super) fn of_dataset(dataset: &DatasetStatus, seen: Option<u64>, clock: Clock) -> Markup {
+pub(super) fn of_dataset(dataset: &DatasetStatus, seen: Option<u64>, clock: Clock) -> Html {
     let address = Address::new(&[&dataset.name]).with("live", Some(standing(dataset))).with("seen", seen);
     let events = Address::new(&[&dataset.name, "events"]).json();
     html! { div.live data-live=(address) data-events=(events) { (parts(freshness(std::slice::from_ref(dataset), clock), None)) } }
 }
 
 /// The same for the front page.
-pub(super) fn of_all(datasets: &[DatasetStatus], clock: Clock) -> Markup {
+pub(super) fn of_all(datasets: &[DatasetStatus], clock: Clock) -> Html {
     let address = Address::front().with("live", Some(digest(datasets)));
     html! { div.live data-live=(address) { (all_parts(datasets, digest(datasets), clock)) } }
 }
 
 /// Returns the state of a dataset, and a notice if its version is not `seen`, or if its [`standing`] is not `opened`.
-pub(super) fn dataset_parts(dataset: &DatasetStatus, opened: u64, seen: Option<u64>, clock: Clock) -> Markup {
+pub(super) fn dataset_parts(dataset: &DatasetStatus, opened: u64, seen: Option<u64>, clock: Clock) -> Html {
     let version = dataset.current.as_ref().map_or(0, |current| current.version);
     let news = match seen.filter(|seen| *seen != version) {
         Some(seen) => Some(html! {
@@ -39,11 +39,11 @@ pub(super) fn dataset_parts(dataset: &DatasetStatus, opened: u64, seen: Option<u
 }
 
 /// Returns the state of all datasets, and a notice if something has happened since `seen`.
-pub(super) fn all_parts(datasets: &[DatasetStatus], seen: u64, clock: Clock) -> Markup {
+pub(super) fn all_parts(datasets: &[DatasetStatus], seen: u64, clock: Clock) -> Html {
     parts(freshness(datasets, clock), (seen != digest(datasets)).then(|| changes(std::iter::empty())))
 }
 
-fn changes(details: impl Iterator<Item = String>) -> Markup {
+fn changes(details: impl Iterator<Item = String>) -> Html {
     html! {
         p { "There have been changes since you opened this page." }
         @for detail in details { p { bdi { (detail) } "." } }
@@ -51,14 +51,14 @@ fn changes(details: impl Iterator<Item = String>) -> Markup {
     }
 }
 
-fn parts(freshness: Markup, news: Option<Markup>) -> Markup {
+fn parts(freshness: Html, news: Option<Html>) -> Html {
     html! {
         small id="freshness" { (freshness) }
         div id="news" role="status" { @if let Some(news) = news { div.notice { (news) } } }
     }
 }
 
-fn freshness(datasets: &[DatasetStatus], clock: Clock) -> Markup {
+fn freshness(datasets: &[DatasetStatus], clock: Clock) -> Html {
     let problems: Vec<_> = datasets.iter().filter_map(|dataset| dataset.problem.as_ref()).collect();
     let confirmed = datasets.iter().map(|dataset| dataset.confirmed_at).min().flatten();
     html! {

@@ -56,7 +56,7 @@ use axum::http::{HeaderValue, StatusCode, Uri};
 use axum::middleware::map_response;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::difference::Comparison;
 use self::failure::Failure;
@@ -79,7 +79,7 @@ const PATIENCE: Duration = Duration::from_millis(150);
 /// The same if the visitor asked for all of it.
 const LONG_PATIENCE: Duration = Duration::from_secs(8);
 
-type Answer = Result<Markup, Failure>;
+type Answer = Result<Html, Failure>;
 
 /// Returns the pages of all datasets.
 pub fn router(datasets: Datasets) -> Router {
@@ -134,7 +134,7 @@ async fn elsewhere(address: Uri) -> Result<Redirect, Failure> {
     Ok(Redirect::to(&address.query().map_or_else(|| path.to_owned(), |query| format!("{path}?{query}"))))
 }
 
-async fn front(datasets: Visible, Query(parameters): Query<Parameters>) -> Markup {
+async fn front(datasets: Visible, Query(parameters): Query<Parameters>) -> Html {
     let clock = Clock::now();
     let statuses = datasets.statuses();
     match parameters.live {
@@ -340,6 +340,6 @@ async fn keys_near(view: &View, type_name: &str, key: &str) -> Vec<String> {
         return Vec::new();
     }
     let query = RecordQuery::new(&start, records::LIMIT, Instant::now() + PATIENCE);
-    let found = view.records(type_name, query).await.map(|found| found.keys).unwrap_or_default();
+    let found = view.records(type_name, query).await.map_or_default(|found| found.keys);
     found.into_iter().filter(|key| key.starts_with(&start)).take(8).collect()
 }

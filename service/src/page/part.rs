@@ -1,13 +1,13 @@
 //! What the pages show of types that the service holds only in part.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::Address;
 use super::subject::{Page, Subject, Tab};
 use crate::read::HeldPart;
 
 /// Says what the counts of a page cover.
-pub(super) fn notice(held: &HeldPart) -> Markup {
+pub(super) fn notice(held: &HeldPart) -> Html {
     html! {
         div.notice {
             p { "This instance serves only partition " (held.part) " of " (held.types.join(", ")) "." }
@@ -17,7 +17,7 @@ pub(super) fn notice(held: &HeldPart) -> Markup {
 }
 
 /// Asks for a key, in place of the list of records.
-pub(super) fn lookup(subject: &Subject, type_name: &str) -> Markup {
+pub(super) fn lookup(subject: &Subject, type_name: &str) -> Html {
     subject.render(Page {
         tab: Tab::Type(type_name),
         trail: vec![(type_name.to_owned(), subject.address(&[type_name]))],
@@ -39,7 +39,7 @@ pub(super) fn lookup(subject: &Subject, type_name: &str) -> Markup {
 }
 
 /// Links to the comparisons of the types that are whole.
-pub(super) fn comparisons(subject: &Subject, from: u64, to: u64) -> Markup {
+pub(super) fn comparisons(subject: &Subject, from: u64, to: u64) -> Html {
     let types = subject.dataset.current.iter().flat_map(|current| &current.types);
     html! {
         @for summary in types.filter(|summary| !subject.is_partial(&summary.name)) {

@@ -1,6 +1,6 @@
 //! A record: its content, since when it is so, and who changed it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 
 use super::change::{self, Extent};
@@ -31,7 +31,7 @@ pub(super) struct Record<'a> {
 
 impl Record<'_> {
     /// Shows the record, or its last content if it was removed.
-    pub(super) fn page(&self, subject: &Subject, notice: Markup) -> Markup {
+    pub(super) fn page(&self, subject: &Subject, notice: Html) -> Html {
         let address = subject.record(self.type_name, self.key);
         let search = || subject.address(&[self.type_name]).with("q", Some(self.key));
         let last = self.removal().and_then(|(change, record)| Some((change.version.checked_sub(1)?, record)));
@@ -77,8 +77,8 @@ impl Record<'_> {
         }
     }
 
-    fn heading(&self, content: Option<&RawValue>) -> Markup {
-        let fields = content.map(Json::fields).unwrap_or_default();
+    fn heading(&self, content: Option<&RawValue>) -> Html {
+        let fields = content.map_or_default(Json::fields);
         let name = ["name", "title"].iter().find_map(|name| match Json::parse(fields.get(*name)?) {
             Json::Text(text) if text != self.key => Some(text),
             _ => None,
@@ -89,7 +89,7 @@ impl Record<'_> {
         }
     }
 
-    fn answer(&self, subject: &Subject) -> Markup {
+    fn answer(&self, subject: &Subject) -> Html {
         let when = |change: &RecordChange| subject.clock.date_in_sentence(change.at);
         if let Some((removal, _)) = self.removal() {
             return html! { "This record no longer exists: version " (removal.version) " removed it " (when(removal)) "." };
@@ -118,7 +118,7 @@ impl Record<'_> {
         }
     }
 
-    fn fields(&self, subject: &Subject, version: u64, content: &RawValue) -> Markup {
+    fn fields(&self, subject: &Subject, version: u64, content: &RawValue) -> Html {
         let fields = Json::fields(content);
         let changes: Vec<_> = fields.keys().map(|name| self.last_change(name)).collect();
         let has_changes = changes.iter().any(Option::is_some);
@@ -162,7 +162,7 @@ impl Record<'_> {
             .map(|(change, _)| change)
     }
 
-    fn story(&self, subject: &Subject, address: &super::address::Address) -> Markup {
+    fn story(&self, subject: &Subject, address: &super::address::Address) -> Html {
         let changes = &self.history.changes;
         html! {
             section {
@@ -190,7 +190,7 @@ impl Record<'_> {
         )
     }
 
-    fn chapter(&self, subject: &Subject, change: &RecordChange) -> Markup {
+    fn chapter(&self, subject: &Subject, change: &RecordChange) -> Html {
         let version = html! { "Version " (change.version) };
         let why = [events::sentence(&change.message), change.writer.clone()];
         let why: Vec<_> = why.into_iter().filter(|text| !text.is_empty()).collect();
@@ -215,7 +215,7 @@ impl Record<'_> {
     }
 }
 
-fn told(change: &Change, extent: &Extent) -> Markup {
+fn told(change: &Change, extent: &Extent) -> Html {
     match change {
         Change::Added { .. } => html! { p.added { "Added" } },
         Change::Removed { .. } => html! { p.removed { "Removed" } },
@@ -230,7 +230,7 @@ fn told(change: &Change, extent: &Extent) -> Markup {
     }
 }
 
-fn changed_in(subject: &Subject, change: &RecordChange) -> Markup {
+fn changed_in(subject: &Subject, change: &RecordChange) -> Html {
     html! { "version " (change.version) " " small.soft.inline.extra { (subject.clock.date(change.at)) } }
 }
 
@@ -240,7 +240,7 @@ fn is_within(path: &str, name: &str) -> bool {
 }
 
 /// Shows web addresses as links, and everything else as it is.
-fn value_or_link(value: &RawValue) -> Markup {
+fn value_or_link(value: &RawValue) -> Html {
     match Json::parse(value) {
         Json::Text(text) if is_web_address(&text) => html! { a href=(text) rel="noreferrer" { (text) } },
         _ => json::whole(value),

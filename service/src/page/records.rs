@@ -1,7 +1,7 @@
 //! The records of a type: which ones match?
 
 use hollowcast_records::filter::{Condition, FilterError};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::Address;
 use super::subject::{Page, Subject, Tab};
@@ -26,12 +26,12 @@ pub(super) struct Search<'a> {
     /// The columns that have another name in the parameter `sort`.
     pub(super) sort_names: Vec<(&'a str, &'a str)>,
     /// What the history knows about a record whose key is the text of the search.
-    pub(super) former: Markup,
+    pub(super) former: Html,
 }
 
 impl Search<'_> {
     /// Shows the records that match.
-    pub(super) fn page(&self, found: &RecordPage) -> Markup {
+    pub(super) fn page(&self, found: &RecordPage) -> Html {
         let RecordQuery { q, sort, after, .. } = self.query;
         let address = self.address(q, sort);
         let keys = found.keys.iter().map(|key| Some(key.as_str())).chain(std::iter::repeat(None));
@@ -51,7 +51,7 @@ impl Search<'_> {
     }
 
     /// Explains a wrong filter below the form, in which it can be corrected.
-    pub(super) fn mistake(&self, error: &FilterError) -> Markup {
+    pub(super) fn mistake(&self, error: &FilterError) -> Html {
         let content = html! {
             (self.form(true))
             div.blank {
@@ -90,7 +90,7 @@ impl Search<'_> {
             .with("sort", sort)
     }
 
-    fn frame(&self, answer: &str, content: Markup, json: Option<Address>) -> Markup {
+    fn frame(&self, answer: &str, content: Html, json: Option<Address>) -> Html {
         self.subject.render(Page {
             tab: Tab::Type(self.type_name),
             trail: vec![(self.type_name.to_owned(), self.subject.address(&[self.type_name]))],
@@ -114,7 +114,7 @@ impl Search<'_> {
     }
 
     /// After a mistake, the form also shows the order, in which the mistake may be.
-    fn form(&self, shows_order: bool) -> Markup {
+    fn form(&self, shows_order: bool) -> Html {
         let sort = &self.query.sort;
         html! {
             form.search role="search" action=(Address::new(&[&self.subject.dataset.name, self.type_name])) {
@@ -138,7 +138,7 @@ impl Search<'_> {
         }
     }
 
-    fn nothing(&self, found: &RecordPage) -> Markup {
+    fn nothing(&self, found: &RecordPage) -> Html {
         html! {
             div.blank {
                 @if self.query.after.is_some() && found.next.is_none() {
@@ -157,7 +157,7 @@ impl Search<'_> {
         }
     }
 
-    fn pages(&self, address: &Address, found: &RecordPage) -> Markup {
+    fn pages(&self, address: &Address, found: &RecordPage) -> Html {
         let label = if found.matches.is_none() { "Continue searching" } else { "Next page" };
         html! {
             @if found.next.is_some() || self.query.after.is_some() {
@@ -170,7 +170,7 @@ impl Search<'_> {
     }
 }
 
-fn download(address: &Address, found: &RecordPage) -> Markup {
+fn download(address: &Address, found: &RecordPage) -> Html {
     let most = DOWNLOAD_RECORDS as u64;
     html! {
         @if found.matches > Some(most) {

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::read::answers::Refusal;
 
@@ -10,7 +10,7 @@ use crate::read::answers::Refusal;
 const SHOWN: usize = 3;
 
 /// Shows the first reasons, and folds the others away.
-pub(super) fn notice(refusal: &Refusal) -> Markup {
+pub(super) fn notice(refusal: &Refusal) -> Html {
     let reasons = distinct_reasons(refusal);
     let (first, others) = reasons.split_at(reasons.len().min(SHOWN));
     html! {
@@ -21,7 +21,7 @@ pub(super) fn notice(refusal: &Refusal) -> Markup {
 }
 
 /// Folds all reasons away, because the notice and the events of other attempts often have the same ones.
-pub(super) fn event(refusal: &Refusal) -> Markup {
+pub(super) fn event(refusal: &Refusal) -> Html {
     html! { details { summary { span.alert { "Publish refused" } } (list(&distinct_reasons(refusal))) } }
 }
 
@@ -30,7 +30,7 @@ fn distinct_reasons(refusal: &Refusal) -> Vec<&String> {
     refusal.reasons.iter().filter(|reason| seen.insert(*reason)).collect()
 }
 
-fn list(reasons: &[&String]) -> Markup {
+fn list(reasons: &[&String]) -> Html {
     html! { ul.reasons { @for reason in reasons { li { (super::text::message(reason)) } } } }
 }
 

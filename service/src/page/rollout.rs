@@ -1,7 +1,7 @@
 //! Sentences about a rollout.
 
 use hollowcast_records::internal::shell::quoted;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::read::answers::{DatasetStatus, Rollout, RolloutState};
 
@@ -27,7 +27,7 @@ pub(super) fn colour(rollout: &Rollout) -> &'static str {
 }
 
 /// Shows the rollout while it is under way, or holds the readers after it was taken back.
-pub(super) fn notice(dataset: &DatasetStatus) -> Markup {
+pub(super) fn notice(dataset: &DatasetStatus) -> Html {
     let Some(rollout) = &dataset.rollout else { return html! {} };
     let command = |verb| html! { code { "hollowcast rollout " (verb) " " (quoted(&dataset.url)) } };
     let advice = match rollout.state {

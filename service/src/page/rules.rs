@@ -1,12 +1,12 @@
 //! The rules that a dataset stores for its writers.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::words::Clock;
 use crate::read::KnownRules;
 
 /// Shows the rules, or why they cannot be read. A dataset without rules has no such section.
-pub(super) fn section(rules: &KnownRules, clock: Clock) -> Markup {
+pub(super) fn section(rules: &KnownRules, clock: Clock) -> Html {
     match rules {
         Ok(Some(revision)) if !revision.rules.is_empty() => html! {
             section {

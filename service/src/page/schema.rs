@@ -1,6 +1,6 @@
 //! The schema: what is in there, and what does it cost?
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::Address;
 use super::subject::{Page, Subject, Tab};
@@ -8,7 +8,7 @@ use super::words::{bytes, count, number};
 use crate::read::answers::{FieldSchema, SchemaAnswer, TypeSchema};
 
 /// Shows the fields of all types with their memory, and then `readers`.
-pub(super) fn page(subject: &Subject, schema: &SchemaAnswer, readers: Option<Markup>) -> Markup {
+pub(super) fn page(subject: &Subject, schema: &SchemaAnswer, readers: Option<Html>) -> Html {
     let address = subject.address_in(subject.kept_version(), &["schema"]);
     subject.render(Page {
         tab: Tab::Schema,
@@ -30,7 +30,7 @@ pub(super) fn page(subject: &Subject, schema: &SchemaAnswer, readers: Option<Mar
     })
 }
 
-fn answer(types: &[TypeSchema]) -> Markup {
+fn answer(types: &[TypeSchema]) -> Html {
     let [record_type] = types else { return html! { (count(types.len() as u64, "type")) "." } };
     html! {
         "One type, " (record_type.name) ", "
@@ -39,7 +39,7 @@ fn answer(types: &[TypeSchema]) -> Markup {
     }
 }
 
-fn fields(record_type: &TypeSchema, has_heading: bool, address: &Address) -> Markup {
+fn fields(record_type: &TypeSchema, has_heading: bool, address: &Address) -> Html {
     let largest = record_type.fields.iter().filter_map(|field| field.bytes).max();
     html! {
         section {
@@ -78,7 +78,7 @@ fn fields(record_type: &TypeSchema, has_heading: bool, address: &Address) -> Mar
     }
 }
 
-fn row(record_type: &TypeSchema, field: &FieldSchema, largest: Option<u64>) -> Markup {
+fn row(record_type: &TypeSchema, field: &FieldSchema, largest: Option<u64>) -> Html {
     let share = |size: u64| format!("{}%", (100 * size).div_ceil(largest.unwrap_or(1).max(1)));
     html! {
         tr {

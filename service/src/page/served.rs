@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hollowcast::internal::log::LogEntry;
 use hollowcast_records::internal::describe::holds::{DEFAULT_RING, author_of, reason_text};
 use hollowcast_runtime::status::Consumers;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 
 use super::record::Record;
@@ -18,7 +18,7 @@ pub(super) fn notice(
     record: &Record<'_>,
     entry: Option<&LogEntry>,
     consumers: Option<&Consumers>,
-) -> Markup {
+) -> Html {
     let shown = record.version;
     let newest =
         record.history.changes.first().map_or(0, |change| change.version).max(subject.dataset.newest);

@@ -1,7 +1,7 @@
 //! The parts that all pages of a dataset share: heading, answer, notices and tabs.
 
 use hollowcast_records::internal::shell::quoted;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::address::{Address, fits_path};
 use super::frame::Frame;
@@ -42,11 +42,11 @@ pub(super) struct Page<'a> {
     pub(super) tab: Tab<'a>,
     /// Names and addresses of the pages between that of the dataset and this one, which is the last.
     pub(super) trail: Vec<(String, Address)>,
-    pub(super) heading: Markup,
+    pub(super) heading: Html,
     /// The sentence that says what the visitor came for.
-    pub(super) answer: Markup,
-    pub(super) notice: Markup,
-    pub(super) content: Markup,
+    pub(super) answer: Html,
+    pub(super) notice: Html,
+    pub(super) content: Html,
     /// Whether the content has a search field.
     pub(super) has_search: bool,
     pub(super) json: Option<Address>,
@@ -131,7 +131,7 @@ impl Subject {
         Address::new(&[&self.dataset.name, "diff", &from.to_string(), &to.to_string()])
     }
 
-    pub(super) fn render(&self, page: Page<'_>) -> Markup {
+    pub(super) fn render(&self, page: Page<'_>) -> Html {
         let first = if self.has_history { self.address(&[]) } else { self.home() };
         let mut trail = vec![(self.dataset.name.clone(), first)];
         trail.extend(page.trail);
@@ -154,7 +154,7 @@ impl Subject {
     }
 
     /// Says why nothing new arrives. Pages of datasets without a version say it themselves.
-    fn problem(&self) -> Markup {
+    fn problem(&self) -> Html {
         let (Some(problem), Some(current)) = (&self.dataset.problem, &self.dataset.current) else {
             return html! {};
         };
@@ -176,10 +176,10 @@ impl Subject {
         }
     }
 
-    fn tabs(&self, selected: Tab<'_>, with_search: bool) -> Markup {
+    fn tabs(&self, selected: Tab<'_>, with_search: bool) -> Html {
         let Some(shown) = &self.shown else { return html! {} };
         let (from, to) = self.usual_comparison();
-        let link = |tab: Tab<'_>, address: Address, label: Markup| {
+        let link = |tab: Tab<'_>, address: Address, label: Html| {
             html! { a href=(address) aria-current=[(tab == selected).then_some("page")] { (label) } }
         };
         let searched = match selected {
@@ -205,7 +205,7 @@ impl Subject {
         }
     }
 
-    fn search(&self, type_name: &str) -> Markup {
+    fn search(&self, type_name: &str) -> Html {
         let label = format!("Find in {type_name}");
         html! {
             form role="search" action=(Address::new(&[&self.dataset.name, type_name])) {

@@ -1,7 +1,7 @@
 //! A table of records, which scrolls sideways while the key stays in sight.
 
 use indexmap::{IndexMap, IndexSet};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 
 use super::address::Address;
@@ -36,7 +36,7 @@ pub(super) struct Sorting<'a> {
 
 impl RecordTable<'_> {
     /// Shows the table. `label` says what it contains.
-    pub(super) fn render(&self, subject: &Subject, label: &str) -> Markup {
+    pub(super) fn render(&self, subject: &Subject, label: &str) -> Html {
         let rows: Vec<_> = self.rows.iter().map(|(key, record)| (*key, Json::fields(record))).collect();
         let columns = self.columns(&rows);
         html! {
@@ -64,7 +64,7 @@ impl RecordTable<'_> {
     }
 
     /// Shows the heading of a column. If the column has single values, a click sorts it upwards, and another one downwards.
-    fn heading(&self, name: &str, is_numeric: bool, rows: &[(Option<&str>, Fields<'_>)]) -> Markup {
+    fn heading(&self, name: &str, is_numeric: bool, rows: &[(Option<&str>, Fields<'_>)]) -> Html {
         let mut values =
             rows.iter().filter_map(|(_, fields)| fields.get(name)).map(|value| Json::parse(value));
         let is_sortable = values.any(|value| matches!(value, Json::Literal(_) | Json::Text(_)));
@@ -98,7 +98,7 @@ impl RecordTable<'_> {
 }
 
 /// Shows a value. Most nulls and empty lists say nothing, so they are left to the page of the record.
-fn cell(value: &RawValue) -> Markup {
+fn cell(value: &RawValue) -> Html {
     match Json::parse(value) {
         Json::Null => html! {},
         Json::List(items) if items.is_empty() => html! {},
@@ -107,7 +107,7 @@ fn cell(value: &RawValue) -> Markup {
 }
 
 /// Links to the page of a record.
-pub(super) fn link(address: &Address, key: &str) -> Markup {
+pub(super) fn link(address: &Address, key: &str) -> Html {
     // A mark is no text, so a key of white space would leave the link without a name.
     let label = (!key.is_empty() && key.trim().is_empty()).then(|| format!("The key {key:?}"));
     html! { a.key href=(address) aria-label=[label] { bdi { (text::cut(key, 60)) } } }

@@ -93,7 +93,7 @@ fn subject(dataset: DatasetStatus) -> Subject {
 }
 
 /// Returns the text that people see, with single spaces.
-fn text(markup: maud::Markup) -> String {
+fn text(markup: maud::Html) -> String {
     let html = markup.into_string();
     let without_tags: String =
         html.split('<').map(|part| part.split_once('>').map_or("", |(_, text)| text)).collect();

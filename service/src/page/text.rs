@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use icu_properties::CodePointSetData;
 use icu_properties::props::DefaultIgnorableCodePoint;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 use super::json;
 
@@ -14,24 +14,24 @@ const MOST_MARKS: usize = 3;
 const MOST_CODE_POINTS: usize = 6;
 
 /// Shows at most `limit` characters of a text.
-pub(super) fn cut(text: &str, limit: usize) -> Markup {
+pub(super) fn cut(text: &str, limit: usize) -> Html {
     let shown = json::start(text, limit);
     html! { @if text.is_empty() { span.none { "empty" } } (part(&shown, 0..shown.len())) }
 }
 
 /// As [`cut`], for a text that has changed. The characters that shape emojis and letters get a mark too.
-pub(super) fn changed(text: &str, limit: usize) -> Markup {
+pub(super) fn changed(text: &str, limit: usize) -> Html {
     let shown = json::start(text, limit);
     html! { @if text.is_empty() { span.none { "empty" } } (with_marks(&shown, 0..shown.len(), true)) }
 }
 
 /// Shows a part of a text. A character that nobody would see gets a mark, which is not copied with the text.
-pub(super) fn part(text: &str, range: Range<usize>) -> Markup {
+pub(super) fn part(text: &str, range: Range<usize>) -> Html {
     with_marks(text, range, false)
 }
 
 /// Lists the visible characters beyond ASCII, if there are only a few, because they can look like other ones.
-pub(super) fn code_points(text: &str) -> Markup {
+pub(super) fn code_points(text: &str) -> Html {
     let listed = text.chars().filter(|character| !character.is_ascii() && !is_invisible(*character));
     let listed: Vec<_> = listed.take(MOST_CODE_POINTS + 1).map(code_point).collect();
     if listed.is_empty() || listed.len() > MOST_CODE_POINTS {
@@ -45,7 +45,7 @@ fn code_point(character: char) -> String {
     format!("U+{:04X}", u32::from(character))
 }
 
-fn with_marks(text: &str, range: Range<usize>, is_changed: bool) -> Markup {
+fn with_marks(text: &str, range: Range<usize>, is_changed: bool) -> Html {
     let (mut plain, mut end, mut pieces) = (range.start, range.start, Vec::new());
     while let Some(character) = text[end..range.end].chars().next() {
         let at = end;
@@ -91,7 +91,7 @@ fn is_invisible(character: char) -> bool {
 ///
 /// It can quote keys, reasons and other text of users, whose backticks look like ours. So only a few fixed names of
 /// commands become code, and all other backticks stay as they are.
-pub(super) fn message(text: &str) -> Markup {
+pub(super) fn message(text: &str) -> Html {
     let mut escaped = html! { (text) }.into_string();
     let names = ["publish", "unpin", "rollout back", "hollowcast retain", "hollowcast verify"];
     let is_release =
@@ -99,7 +99,7 @@ pub(super) fn message(text: &str) -> Markup {
     for name in names.into_iter().chain(text.split('`').filter(is_release)) {
         escaped = escaped.replace(&format!("`{name}`"), &format!("<code>{name}</code>"));
     }
-    html! { bdi { (PreEscaped(escaped)) } }
+    html! { bdi { (Html::from_already_escaped(escaped)) } }
 }
 
 #[cfg(test)]

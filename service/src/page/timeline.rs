@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hollowcast::Version;
 use hollowcast::internal::rules::{TAG, is_unchecked};
 use hollowcast_runtime::status::Diagnosis;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::chart;
 use super::counts;
@@ -34,7 +34,7 @@ pub(super) fn page(
     rules: &KnownRules,
     marks: &Marks,
     before: Option<u64>,
-) -> Markup {
+) -> Html {
     let address = subject.address(&[]).with("before", before);
     subject.render(Page {
         tab: Tab::Versions,
@@ -53,7 +53,7 @@ pub(super) fn page(
     })
 }
 
-fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
+fn answer(subject: &Subject, found: &Diagnosis) -> Html {
     let dataset = &subject.dataset;
     let Some(current) = &subject.shown else { return html! { "No version is loaded yet." } };
     let age = html! {
@@ -86,7 +86,7 @@ fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
     }
 }
 
-fn facts(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {
+fn facts(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Html {
     let dataset = &subject.dataset;
     let Some(shown) = &subject.shown else { return html! {} };
     let updates = match &dataset.hold {
@@ -160,7 +160,7 @@ fn versions(
     signers: &Signers,
     rules: &KnownRules,
     marks: &Marks,
-) -> Markup {
+) -> Html {
     html! {
         div.scroll tabindex="0" role="region" aria-label="Versions" {
             table.fold.versions {
@@ -193,8 +193,8 @@ fn version_row(
     key: Option<&String>,
     rules: &KnownRules,
     marks: &Marks,
-) -> Markup {
-    let revisions = rules.as_ref().map(Option::as_slice).unwrap_or_default();
+) -> Html {
+    let revisions = rules.as_ref().map_or_default(Option::as_slice);
     let is_comparable = version.version > timeline.oldest;
     let changes = subject.changes_of(version.version).filter(|_| is_comparable);
     html! {
@@ -225,7 +225,7 @@ fn version_row(
     }
 }
 
-fn tags(subject: &Subject, timeline: &Timeline, version: &VersionSummary, marks: &Marks) -> Markup {
+fn tags(subject: &Subject, timeline: &Timeline, version: &VersionSummary, marks: &Marks) -> Html {
     let current = subject.dataset.current.as_ref().map_or(0, |current| current.version);
     let state = rollout_state(timeline, version.version);
     let is_taken_back = match &marks.taken_back {
@@ -264,7 +264,7 @@ fn rollout_state(timeline: &Timeline, version: u64) -> Option<RolloutState> {
     latest.map(|latest| latest.state).or(earlier.filter(|state| *state == RolloutState::TakenBack))
 }
 
-fn event_row(subject: &Subject, event: &Event) -> Markup {
+fn event_row(subject: &Subject, event: &Event) -> Html {
     html! {
         tr.event {
             td {}
@@ -277,7 +277,7 @@ fn event_row(subject: &Subject, event: &Event) -> Markup {
     }
 }
 
-fn pages(subject: &Subject, timeline: &Timeline, before: Option<u64>) -> Markup {
+fn pages(subject: &Subject, timeline: &Timeline, before: Option<u64>) -> Html {
     let last = timeline.versions.last().map(|version| version.version);
     let older = last.filter(|last| *last > timeline.oldest);
     html! {

@@ -3,7 +3,7 @@
 use axum::extract::{FromRequestParts, Path, Query};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 
 use super::address::Address;
@@ -165,7 +165,7 @@ pub(super) fn home(datasets: &Visible, name: &str) -> Address {
         .map_or_else(Address::front, |dataset| Address::home(&dataset.status(), dataset.has_history()))
 }
 
-fn others(name: &str, datasets: &Visible) -> Markup {
+fn others(name: &str, datasets: &Visible) -> Html {
     let known = datasets.names();
     html! {
         "There is no dataset " bdi { (name) } ". This service has"

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::read::answers::Time;
 
@@ -58,19 +58,19 @@ impl Clock {
     }
 
     /// Shows the age of `time`, which ticks in the browser.
-    pub(super) fn age(self, time: Time, units: Units) -> Markup {
+    pub(super) fn age(self, time: Time, units: Units) -> Html {
         let age = duration(self.0.duration_since(time.0).unwrap_or_default(), units);
         let is_long = units == Units::Long;
         html! { time datetime=(rfc3339(time)) data-age=(if is_long { "long" } else { "short" }) { (age) } }
     }
 
     /// Shows day and time in UTC, such as "Today 02:10" or "15 Dec 17:15".
-    pub(super) fn date(self, time: Time) -> Markup {
+    pub(super) fn date(self, time: Time) -> Html {
         html! { time datetime=(rfc3339(time)) { (self.day(time)) " " (&rfc3339(time)[11..16]) } }
     }
 
     /// Shows day and time within a sentence, such as "today at 02:10" or "on 15 Dec at 17:15".
-    pub(super) fn date_in_sentence(self, time: Time) -> Markup {
+    pub(super) fn date_in_sentence(self, time: Time) -> Html {
         let day = match self.day(time) {
             day if day.starts_with(|first: char| first.is_ascii_digit()) => format!("on {day}"),
             day => day.to_lowercase(),

@@ -71,7 +71,7 @@ impl Privacy {
         if !self.has_omissions || found.is_some() && self.public_files.contains(file) {
             return error.to_string();
         }
-        let line = line.map(|line| format!(":{line}")).unwrap_or_default();
+        let line = line.map_or_default(|line| format!(":{line}"));
         format!("{file}{line}: {kind}; {WITHHELD}")
     }
 

@@ -83,7 +83,7 @@ fn name(term: &Term) -> Option<String> {
         Term::ReferenceOption => "source.references".into(),
         Term::KeyOption => "source.key".into(),
         Term::Key { type_name, columns } => {
-            let of_type = type_name.as_ref().map(|name| format!("{name}=")).unwrap_or_default();
+            let of_type = type_name.as_ref().map_or_default(|name| format!("{name}="));
             format!("source.key = [{:?}]", of_type + &columns.join(","))
         }
         Term::PlanOption => "rollout.plan".into(),

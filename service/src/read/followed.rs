@@ -147,7 +147,7 @@ impl Followed {
             newest: consumer.map_or(0, |consumer| consumer.newest().0),
             target: consumer.map_or(0, |consumer| consumer.target().0),
             hold: consumer.and_then(|consumer| self.past.hold(consumer)),
-            other_holds: consumer.map(|consumer| self.past.other_holds(consumer)).unwrap_or_default(),
+            other_holds: consumer.map_or_default(|consumer| self.past.other_holds(consumer)),
             rollout: self.past.rollout(),
             memory_bytes: current.as_ref().map_or(0, |current| current.state.memory_bytes()),
             confirmed_at: consumer.map(|consumer| consumer.confirmed_at().into()),
@@ -191,7 +191,7 @@ impl Followed {
 
     /// Returns the indexed fields that the current version does not fill.
     pub(crate) fn unfilled_fields(&self) -> Vec<String> {
-        self.consumer.get().map(|consumer| consumer.status().unfilled_fields).unwrap_or_default()
+        self.consumer.get().map_or_default(|consumer| consumer.status().unfilled_fields)
     }
 
     /// Returns the stored rules, from memory.

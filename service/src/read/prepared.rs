@@ -50,7 +50,7 @@ impl Prepared {
         let schema = state.schema();
         let known = other.map(|other| &other.plans).filter(|plans| plans.schema.reads_like(schema));
         let plans = known.map_or_else(|| Arc::new(Plans::new(schema)), Arc::clone);
-        let sizes = other.map(|other| Arc::clone(&other.sizes)).unwrap_or_default();
+        let sizes = other.map_or_default(|other| Arc::clone(&other.sizes));
         let number_header = HeaderValue::from(state.version().0);
         let etag = HeaderValue::try_from(format!("\"{revision}\"")).expect("digits and letters are valid");
         Self { state, content, revision, number_header, etag, plans, sizes }

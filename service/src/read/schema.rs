@@ -46,7 +46,7 @@ impl Sizes {
                 sizes.is_measuring.store(false, Ordering::Release);
             });
         }
-        last.map(|(_, stats)| stats).unwrap_or_default()
+        last.map_or_default(|(_, stats)| stats)
     }
 
     fn measure(&self, state: &State, content: ContentHash) {

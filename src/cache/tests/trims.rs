@@ -104,7 +104,7 @@ fn reservations_end_with_their_download_or_after_thirty_days() {
     reservations(&host).write(&Purpose::Pinned { name: String::new() }, [names[1]]);
     for file in host.files("reserved") {
         let file = fs::File::open(host.directory.path().join("reserved").join(file)).unwrap();
-        file.set_modified(SystemTime::now() - Duration::from_secs(31 * 24 * 3600)).unwrap();
+        file.set_modified(SystemTime::now() - Duration::from_hours(31 * 24)).unwrap();
     }
     reservations(&host).write(&Purpose::Snapshot, [names[2]]);
     Reservations::of(&host.directory, URL, &TypeFilter::only(["Actor"]))

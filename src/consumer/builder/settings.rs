@@ -64,7 +64,7 @@ impl ConsumerSettings {
     #[must_use]
     pub fn poll_options(&self) -> Option<PollOptions> {
         self.poll.or(self.poll_log)?;
-        let poll = self.poll.map(|time| PollOptions::every(time.max(SHORTEST_POLL))).unwrap_or_default();
+        let poll = self.poll.map_or_default(|time| PollOptions::every(time.max(SHORTEST_POLL)));
         Some(PollOptions { unprompted: self.poll_log.unwrap_or(poll.unprompted), ..poll })
     }
 }

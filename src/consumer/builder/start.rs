@@ -114,7 +114,7 @@ impl ConsumerBuilder {
         let meter = Meter::built_in(self.metrics_name, self.listeners.is_empty());
         self.listeners.insert(0, meter.clone());
         let listeners = Arc::new(Listeners::new(self.listeners));
-        let logged_as = Some(dataset.name()).filter(|_| self.remote.is_none());
+        let logged_as = self.remote.is_none().then_some(dataset.name());
         self.field_watch.connect(logged_as, membership.as_ref());
         self.field_watch.require(Need::Presence, |names| names.indexed.merge(self.indexes.paths()));
         self.field_watch.name(|names| names.indexed = self.indexes.paths());

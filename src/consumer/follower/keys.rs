@@ -35,5 +35,5 @@ impl KnownKeys {
 
 fn key_of(state: &State, type_name: &str) -> Vec<String> {
     let schema = state.schema();
-    schema.find_type(type_name).map(|index| schema.key_names(index)).unwrap_or_default()
+    schema.find_type(type_name).map_or_default(|index| schema.key_names(index))
 }

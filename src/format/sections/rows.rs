@@ -116,13 +116,13 @@ impl RowWriter {
         let at = self.first_word(row);
         section.words_mut()[at..at + data.len()].copy_from_slice(data);
         let first_pointer = at + usize::from(self.width.data_words);
-        for index in 0..pointers {
+        for (index, pool) in self.pools[..pointers].iter_mut().enumerate() {
             let at = first_pointer + index;
             section.words_mut()[at] = match child(record.pointer_at(index as u32))? {
                 Child::Null => 0,
                 Child::EmptyStruct => EMPTY_STRUCT,
                 Child::Subtree(subtree) => {
-                    let target = self.pools[index].place(section, subtree.words())?;
+                    let target = pool.place(section, subtree.words())?;
                     subtree.pointer_from(at as u32, target as u32)
                 }
             };

@@ -20,7 +20,6 @@ impl Chain {
     /// # Errors
     /// `NotFound` if there is no version, or all kept ones are newer than the time; the error of a manifest whose date is needed.
     /// For [`VersionName::Previous`], `NotFound` if no such version is kept, and `Conflict` after a rollback.
-    #[must_use]
     pub fn resolve(&self, name: VersionName) -> BoxFuture<'_, Result<Version>> {
         async move {
             match name {

@@ -204,13 +204,11 @@ pub(super) fn unless_lost<T>(result: Result<T>) -> Result<Option<T>> {
 
 impl Chain {
     /// Tells whether `version` was taken back, or has the records of one of the 16 rollouts before it that was.
-    #[must_use]
     pub fn taken_back(&self, version: Version) -> BoxFuture<'_, Result<Option<TakenBack>>> {
         async move { RolloutHistory::new(self).taken_back(version).await }.boxed()
     }
 
     /// Returns those of `versions` that were taken back themselves. Costs a request for each of their rollouts.
-    #[must_use]
     pub fn taken_back_among(
         &self,
         versions: RangeInclusive<Version>,

@@ -79,7 +79,7 @@ impl SourceState {
     fn encode(&self) -> String {
         let Self { epoch, at, since, writer, failure } = self;
         let (at, since) = (milliseconds(*at), milliseconds(*since));
-        let failure = failure.as_ref().map(|text| format!("failure {text}\n")).unwrap_or_default();
+        let failure = failure.as_ref().map_or_default(|text| format!("failure {text}\n"));
         format!(
             "hollowcast producer 1\nepoch {}\nat {at}\nsince {since}\nwriter {writer}\n{failure}",
             epoch.0

@@ -161,9 +161,9 @@ async fn a_producer_on_another_host_is_gone_if_its_heartbeat_is_old_and_does_not
 #[tokio::test(start_paused = true)]
 async fn a_producer_with_a_wrong_clock_is_alive_while_its_heartbeat_changes() {
     let (dataset, claimed) = owned().await;
-    let wrong = now(&dataset) - Duration::from_secs(86_400);
+    let wrong = now(&dataset) - Duration::from_hours(24);
     let heartbeats = async {
-        for counter in 1.. {
+        for counter in 1..u64::MAX {
             put(&dataset, &heartbeat(&claimed, wrong, counter)).await;
             tokio::time::sleep(3 * SECOND).await;
         }

@@ -106,7 +106,7 @@ impl Driver {
             let schema = Arc::clone(newest.state.schema());
             let sums = schema.types().iter().map(|record_type| {
                 let summary = manifest.types.iter().find(|summary| summary.name == record_type.name);
-                summary.map(|summary| (summary.records, summary.fingerprint)).unwrap_or_default()
+                summary.map_or_default(|summary| (summary.records, summary.fingerprint))
             });
             let empty = State::without_records(
                 manifest.dataset_id,
@@ -171,7 +171,6 @@ impl Driver {
     }
 
     /// Deletes what tasks have staged, and releases the dataset. Call this after errors too.
-    #[must_use]
     pub fn stop(mut self) -> BoxFuture<'static, ()> {
         async move {
             self.delete_staged().await;

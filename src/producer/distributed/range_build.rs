@@ -127,9 +127,9 @@ impl RangeBuild {
         let sums = table.map(|table| RangeSums::of_table(table, self.plan.parts)).transpose();
         let totals = |table: &Table| (table.len(), table.fingerprint());
         let receipt = Receipt {
-            before: before.held(name).map(totals).unwrap_or_default(),
-            after: after.held(name).map(totals).unwrap_or_default(),
-            counts: self.index().map(|index| changes.types[index].counts).unwrap_or_default(),
+            before: before.held(name).map_or_default(totals),
+            after: after.held(name).map_or_default(totals),
+            counts: self.index().map_or_default(|index| changes.types[index].counts),
             counted,
             measures,
             sums: sums.map_err(|error| ProducerError::record(name, error))?,

@@ -50,7 +50,6 @@ impl Task {
     /// # Errors
     /// `Fenced` or `Conflict` if the plan can no longer be committed; `Invalid` if it has no such task; otherwise the reason why the newest
     /// version cannot be read.
-    #[must_use]
     pub fn start<'a>(
         dataset: &'a Dataset,
         plan: &'a Plan,
@@ -111,7 +110,6 @@ impl Task {
     ///
     /// # Errors
     /// `Invalid` if the rules are others; otherwise an error of the store or of the temporary folder.
-    #[must_use]
     pub fn finish(self, rules: Vec<Arc<dyn Validator>>) -> BoxFuture<'static, Result<Receipt>> {
         let Self { range, records, given, bad_input, threads, .. } = self;
         let finished = async move {

@@ -98,7 +98,7 @@ pub(super) fn judge(gate: &Gate, candidate: &Candidate<'_>) -> Vec<Finding> {
         // A change may keep what was published before the omission.
         Stated::Some => candidate.par_changes(index).any(|change| {
             let values = |row| values_at(after.schema(), index, path, row);
-            let written = change.after().map(values).unwrap_or_default();
+            let written = change.after().map_or_default(values);
             !written.is_empty() && Some(written) != change.before().map(values)
         }),
     })

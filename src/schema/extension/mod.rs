@@ -98,7 +98,7 @@ impl<'a> Extension<'a> {
     fn structure(&mut self, name: &str, origin: &str, omitted: &[&'a str]) {
         let Some(wanted) = self.wanted.structs.get(origin) else { return };
         let stored = self.stored.structs().iter().find(|known| known.name == name);
-        let first = || stored.map(|stored| fields_of(self.stored, stored, &[])).unwrap_or_default();
+        let first = || stored.map_or_default(|stored| fields_of(self.stored, stored, &[]));
         let mut fields = self.structs.remove(name).unwrap_or_else(first);
         for field in wanted {
             let step_into = |omitted: Vec<&'a str>, WantedStep { shown, .. }: &WantedStep| {

@@ -57,8 +57,8 @@ impl Kinds {
             inexact: (shape.inexact, "an integer that no Float64 represents exactly"),
             float: (shape.float, "a number with a point or exponent"),
             text: (shape.text, "a string"),
-            list: (shape.list().map(|list| list.side).unwrap_or_default(), "a list"),
-            object: (shape.object().map(|object| object.side).unwrap_or_default(), "an object"),
+            list: (shape.list().map_or_default(|list| list.side), "a list"),
+            object: (shape.object().map_or_default(|object| object.side), "an object"),
         }
     }
 }

@@ -119,12 +119,9 @@ fn inference(records: Column<'_>, existing: Option<&Schema>) -> Result<Inference
     let observed = records.observed;
     let known = existing.and_then(|schema| Some((schema, schema.find_type(observed.type_name)?)));
     let Some((schema, known)) = known else {
-        let declaration = existing.map(Schema::to_declaration).unwrap_or_default();
-        let mut declarer = Declarer::new(
-            records,
-            declaration,
-            existing.map(|schema| schema.labels.clone()).unwrap_or_default(),
-        );
+        let declaration = existing.map_or_default(Schema::to_declaration);
+        let mut declarer =
+            Declarer::new(records, declaration, existing.map_or_default(|schema| schema.labels.clone()));
         declarer.declare_type()?;
         return declarer.finish(Vec::new(), Vec::new());
     };

@@ -105,7 +105,7 @@ fn print(schema: &Schema) -> String {
     let SchemaDeclaration { types, structs, .. } = schema.to_declaration();
     let structs = structs.iter().map(|structure| {
         let key = types.iter().find(|known| known.name == structure.name);
-        let key = key.map(|known| format!("[{}]", known.key.join(","))).unwrap_or_default();
+        let key = key.map_or_default(|known| format!("[{}]", known.key.join(",")));
         format!("{}{key}{{{}}}", structure.name, print_members(&structure.members))
     });
     structs.collect::<Vec<_>>().join(" ")

@@ -15,7 +15,7 @@ pub(super) const SPECIAL: [&str; 3] = ["-Infinity", "Infinity", "NaN"];
 pub(super) struct Decimal {
     is_negative: bool,
     /// In ASCII, without zeros before the first digit of the whole part and after the last one of the fraction.
-    digits: SmallVec<[u8; 48]>,
+    digits: SmallVec<u8, 48>,
     /// Number of digits before the point.
     pub(super) whole: usize,
 }
@@ -96,8 +96,8 @@ pub(super) fn sort_key(stored: &str) -> Vec<u8> {
     let magnitude = [1000, 100, 10, 1].map(|unit| b'0' + (whole / unit % 10) as u8).into_iter().chain(digits);
     if is_negative {
         // The longer of two numbers with the same beginning is the lower one.
-        [b'B'].into_iter().chain(magnitude.map(|digit| b'9' - digit + b'0')).chain([b'~']).collect()
+        b"B".iter().copied().chain(magnitude.map(|digit| b'9' - digit + b'0')).chain(*b"~").collect()
     } else {
-        [b'C'].into_iter().chain(magnitude).collect()
+        b"C".iter().copied().chain(magnitude).collect()
     }
 }

@@ -30,7 +30,7 @@ pub(super) fn sort_by_hash(ranked: &mut [Ranked], scratch: &mut Words) {
         .iter()
         .fold((u64::MAX, u64::MIN), |(lowest, highest), [rank, _]| (lowest.min(*rank), highest.max(*rank)));
     let bins = ranked.len().next_power_of_two();
-    let shift = (u64::BITS - (highest - lowest).leading_zeros()).saturating_sub(bins.ilog2());
+    let shift = (highest - lowest).bit_width().saturating_sub(bins.ilog2());
     let bin = |entry: &Ranked| ((entry[0] - lowest) >> shift) as usize;
 
     scratch.reset(2 * bins + bins / 2);

@@ -136,7 +136,7 @@ impl IntervalIndex {
         let reaching = |(run, links): (&Run, &Links), entries, probe: &Probe| {
             links.reaching(&run.buckets, entries, probe).map_or(0, |(entry, _)| entry)
         };
-        let mut next: SmallVec<[u32; INLINE_RUNS]> =
+        let mut next: SmallVec<u32, INLINE_RUNS> =
             self.runs().map(|both| reaching(both, begun(both.0, &probe), &probe)).collect();
         let groups = from_fn(move || {
             let unfinished = self.runs().zip(&mut next).filter(|(_, entry)| **entry > 0);

@@ -17,7 +17,7 @@ pub(super) struct Hit<'s> {
 }
 
 /// Ascending row numbers. Their rows may be dead.
-pub(super) struct Numbers<'s>(SmallVec<[Stretch<'s>; 2]>);
+pub(super) struct Numbers<'s>(SmallVec<Stretch<'s>, 2>);
 
 /// The numbers from one run.
 struct Stretch<'s> {

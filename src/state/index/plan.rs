@@ -148,7 +148,7 @@ impl Plan {
     /// Names the result of this plan for `input`. Other fields of the schema and the name of the index do not count.
     pub(super) fn recipe(&self, input: &str) -> ContentHash {
         let layouts: Vec<_> = self.fields.iter().map(|field| &field.layout).collect();
-        let shape = self.axis.as_ref().map(|axis| format!("{:?} ", axis.shape)).unwrap_or_default();
+        let shape = self.axis.as_ref().map_or_default(|axis| format!("{:?} ", axis.shape));
         let shape = self.references.as_ref().map_or(shape, |keys| keys.layout.clone());
         // The recipe says that a sorted run has a guide.
         let (order, guide) = (self.order, if self.order == KeyOrder::Sorted { "guided " } else { "" });

@@ -46,7 +46,7 @@ impl ReferenceKeys {
     ) -> Self {
         let target_keys = KeyPlan::new(schema, target);
         let fields = plan.describe(schema, |parent, field, held| {
-            layout_of(schema, parent, field) + &held.map(HeldKey::layout).unwrap_or_default()
+            layout_of(schema, parent, field) + &held.map_or_default(HeldKey::layout)
         });
         let layout = format!("references {fields} {:?} ", target_keys.logicals().collect::<Vec<_>>());
         Self {

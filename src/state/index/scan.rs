@@ -16,7 +16,7 @@ pub(super) const INLINE_RUNS: usize = 96;
 pub(super) struct Scan<'s> {
     runs: &'s [Run],
     /// The runs that have buckets left, the one with the next key last.
-    cursors: SmallVec<[Cursor; INLINE_RUNS]>,
+    cursors: SmallVec<Cursor, INLINE_RUNS>,
     /// The end for which the cursors are sorted.
     sorted_for: Option<End>,
 }

@@ -125,7 +125,6 @@ impl<T: OwnedStruct + Introspect, K: IndexKey> SortedIndex<T, K> {
     }
 
     /// Iterates over all records, nulls first.
-    #[must_use]
     pub fn iter<'s>(
         &self,
         state: &'s State,

@@ -163,7 +163,7 @@ impl State {
     /// end, the next call continues, also in another process.
     pub(crate) fn check_snapshot(&self, stopped: impl Fn() -> bool) -> Result<(), CheckFailure> {
         let Some(check) = &self.snapshot.check else { return Ok(()) };
-        let tables = check.pending().as_ref().map(|pending| pending.tables.clone()).unwrap_or_default();
+        let tables = check.pending().as_ref().map_or_default(|pending| pending.tables.clone());
         for unchecked in &tables {
             if !unchecked.check(&check.object, &stopped)? {
                 return Ok(());

@@ -24,7 +24,7 @@ impl<S> Proxied<S> {
     pub(super) fn new(service: S, options: &ClientOptions) -> Self {
         let excluded = options.get_config_value(&ClientConfigKey::ProxyExcludes).unwrap_or_default();
         let rules = match options.get_config_value(&ClientConfigKey::ProxyUrl) {
-            Some(url) => Matcher::builder().all(url).no(excluded).build(),
+            Some(url) => Matcher::builder().all(url).no(excluded).build_lossy(),
             None => Matcher::from_system(),
         };
         Self { service, rules }

@@ -18,7 +18,12 @@ fn canonical_by_capnp(words: &[u64]) -> Vec<u64> {
     let options = ReaderOptions { traversal_limit_in_words: None, nesting_limit: 64 };
     let message = Reader::new(SegmentArray::new(&segments), options);
     let canonical = message.canonicalize().unwrap();
-    capnp::Word::words_to_bytes(&canonical).chunks_exact(8).map(bytemuck::pod_read_unaligned).collect()
+    capnp::Word::words_to_bytes(&canonical)
+        .as_chunks::<8>()
+        .0
+        .iter()
+        .map(|word| u64::from_ne_bytes(*word))
+        .collect()
 }
 
 fn copy(plans: &CopyPlans, structure: StructIndex, words: &[u64]) -> Vec<u64> {

@@ -33,8 +33,8 @@ impl Record {
         let mut builder = Builder::new_default();
         fill(builder.init_root());
         let canonical = builder.into_reader().canonicalize().unwrap();
-        let bytes = capnp::Word::words_to_bytes(&canonical).chunks_exact(8);
-        bytes.map(|word| u64::from_le_bytes(word.try_into().unwrap())).collect()
+        let bytes = capnp::Word::words_to_bytes(&canonical);
+        bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect()
     }
 
     /// A record of `T` from words that no producer wrote.

@@ -19,7 +19,7 @@ fn add_term<'s, 'c>(search: Search<'s>, model: &'c Catalogue, dice: &Dice) -> Re
     let has_words = move |package: &Package| words.iter().all(|word| package.words.contains(&word.1));
     Ok(match dice.below(14) {
         0 => {
-            let name = Some(name).filter(|_| size > 80);
+            let name = (size > 80).then_some(name);
             let test = move |_, it: &Package| model.maintainer(it).is_some_and(|person| person.name == name);
             (search.equal("maintainer", name)?, Box::new(test))
         }

@@ -215,7 +215,7 @@ fn generated_readers_read_a_row_any_number_of_times() {
 
 #[test]
 fn an_error_of_the_writer_ends_packing() {
-    let error = pack(&golden("shapes.rows"), &mut &mut [0; 1000][..]).unwrap_err();
+    let error = pack(&golden("shapes.rows"), &mut [0; 1000].as_mut_slice()).unwrap_err();
     assert!(matches!(error, PackError::Write(error) if error.kind() == io::ErrorKind::WriteZero));
 }
 

@@ -181,7 +181,7 @@ async fn a_lost_manifest_does_not_stop_retention_semantics_14_25() {
     for id in 4..8 {
         published(producer.incremental(|writer| upsert(writer, &[(id, "Bonn")])).await);
     }
-    let week = RetentionPolicy { versions: 2, max_age: Duration::from_secs(7 * 24 * 60 * 60) };
+    let week = RetentionPolicy { versions: 2, max_age: Duration::from_hours(7 * 24) };
     let young = fixture.retention_by(week).run(&()).await.unwrap();
     assert!(young.oldest <= Version(3), "a version of this week is deleted: {young:?}");
     let retained = fixture.retention(2).run(&()).await.unwrap();

@@ -160,5 +160,5 @@ fn unordered() -> Vec<u64> {
     let mut message = capnp::message::Builder::new_default();
     fill_set(message.init_root(), 1, &["c", "a", "b"]);
     let bytes = message.get_segments_for_output()[0];
-    bytes.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().unwrap())).collect()
+    bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect()
 }

@@ -299,7 +299,7 @@ async fn a_restart_while_the_store_is_down_serves_at_once_semantics_24() {
         tokio::time::sleep(Duration::from_secs(60)).await;
         assert_eq!(events.failures().is_empty(), answer != Answer::Fail, "the listener hears the cause");
         fixture.store.recover();
-        tokio::time::sleep(Duration::from_secs(2 * 3600)).await;
+        tokio::time::sleep(Duration::from_hours(2)).await;
         assert_eq!(restarted.read().version().0, 2, "the refresh went on: {answer:?}");
     }
 }

@@ -24,9 +24,9 @@ struct Names {
 }
 
 fn names(previous: Option<&Names>, change: &StateChange) -> Result<Names, Objection> {
-    let (by_id, mut way) = (cities(&change.state), previous.map(|it| it.way.clone()).unwrap_or_default());
+    let (by_id, mut way) = (cities(&change.state), previous.map_or_default(|it| it.way.clone()));
     assert_eq!(change.previous.version().0, way.last().copied().unwrap_or(0));
-    assert_eq!(cities(&change.previous), previous.map(|it| it.by_id.clone()).unwrap_or_default());
+    assert_eq!(cities(&change.previous), previous.map_or_default(|it| it.by_id.clone()));
     assert!(change.state.derived::<Names>().is_none(), "the value of the previous version was passed on");
     match by_id[&1].as_str() {
         "error" => return Err("no such city".into()),

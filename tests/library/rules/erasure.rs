@@ -24,7 +24,7 @@ use crate::support::{newest_entry, published};
 const MARK: &str = "Zqxjkvw";
 const MARKED: u32 = 9999;
 /// The time that `docs/defaults.md` states.
-const STATED: Duration = Duration::from_secs(15 * 60);
+const STATED: Duration = Duration::from_mins(15);
 
 fn has_mark(bytes: &[u8]) -> bool {
     bytes.windows(MARK.len()).any(|window| window == MARK.as_bytes())

@@ -21,7 +21,7 @@ use crate::support::releases::release_newest;
 use crate::support::{newest_entry, published};
 
 const HOUR: Duration = Duration::from_secs(3600);
-const DAY: Duration = Duration::from_secs(24 * 3600);
+const DAY: Duration = Duration::from_hours(24);
 
 /// Publishes these versions as breaks, each of which takes one of the 64 snapshots for good.
 async fn break_at(fixture: &Fixture, versions: std::ops::RangeInclusive<u32>) {

@@ -8,7 +8,7 @@ use tokio::time::sleep;
 use super::fixture::{Fixture, grow};
 use super::store::Answer;
 
-const DAY: Duration = Duration::from_secs(24 * 3600);
+const DAY: Duration = Duration::from_hours(24);
 const FOLDERS: [&str; 2] = ["consumers", "current"];
 
 /// The numbers of journals and of recorded states.

@@ -353,7 +353,7 @@ async fn a_mirror_that_has_stopped_confirms_nothing() {
     let renewed = TailObject::decode(&renewed).unwrap();
     assert_eq!([over_http.confirmed_at(), listing.confirmed_at()], [renewed.confirmed_at; 2]);
 
-    let confirmed_at = clock.now() + Duration::from_secs(86_400);
+    let confirmed_at = clock.now() + Duration::from_hours(24);
     site.cache.answer(&TailObject { confirmed_at, ..renewed }.encode());
     over_http.refresh().await.unwrap();
     assert_eq!(over_http.confirmed_at(), clock.now(), "the mirror's clock is ahead");

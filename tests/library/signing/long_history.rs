@@ -102,8 +102,7 @@ async fn the_first_of_40_000_versions_is_kept_and_costs_nothing_semantics_14() {
     println!("requests and listed objects of a publish, a refresh and a start: {costs:?}");
     assert_eq!(costs[0], costs[1]);
 
-    let policy =
-        RetentionPolicy { max_age: Duration::from_secs(90 * 24 * 3600), ..RetentionPolicy::default() };
+    let policy = RetentionPolicy { max_age: Duration::from_hours(90 * 24), ..RetentionPolicy::default() };
     let report = Retention::new(&site.signing(OWNER), "keeper", policy).run(&()).await.unwrap();
     assert_eq!((report.oldest, report.latest), (Version(1), Version(VERSIONS)));
     reach(&site, &[1, 2, 300, 10_000, 25_000]).await;

@@ -27,7 +27,7 @@ use token::Token;
 /// Time between looks for a newer token.
 const PAUSE: Duration = Duration::from_millis(500);
 /// The lifetime that librdkafka is told. It only schedules the unused callback.
-const LIFETIME: Duration = Duration::from_secs(86_400);
+const LIFETIME: Duration = Duration::from_hours(24);
 
 /// Gives `client` its first token, and starts a thread that renews it until the client is dropped.
 pub(crate) fn supply_tokens(client: &Arc<impl KafkaClient>, settings: Settings) -> Result<(), KafkaError> {

@@ -106,7 +106,7 @@ impl Draft {
             };
         }
         self.parent = parent.cloned();
-        self.evolution = parent.map(|parent| Evolution::of(parent.tags())).unwrap_or_default();
+        self.evolution = parent.map_or_default(|parent| Evolution::of(parent.tags()));
         let published = parent.and_then(|parent| Position::of(parent.tags(), &setup.topics));
         let mut absent = vec![Vec::new(); setup.topics.len()];
         for (at, topic) in setup.topics.iter().enumerate() {

@@ -230,7 +230,7 @@ fn type_names(kind: &Kind) -> Vec<String> {
         Kind::Labelled(label) | Kind::Decimal { label, .. } => vec![label.to_string()],
         Kind::Enum(_) => vec!["enum".to_owned()],
         Kind::List(_) => vec!["array".to_owned()],
-        _ => kind.record().map(|record| record.names.clone()).unwrap_or_default(),
+        _ => kind.record().map_or_default(|record| record.names.clone()),
     }
 }
 

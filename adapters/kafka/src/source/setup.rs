@@ -144,7 +144,7 @@ impl Topic {
         Self {
             name: name.clone(),
             type_name: type_name.clone(),
-            key: key.map(|key| key.value.clone()).unwrap_or_default(),
+            key: key.map_or_default(|key| key.value.clone()),
             options: InferenceOptions { columns: types.collect(), widen: context.widen },
             labels,
             labels_of_columns,

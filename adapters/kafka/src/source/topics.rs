@@ -284,7 +284,7 @@ impl ChangeSource for TopicSource {
     }
 
     fn lacking_fields(&self) -> FieldsByType {
-        self.draft.as_ref().map(|draft| draft.lacking.clone()).unwrap_or_default()
+        self.draft.as_ref().map_or_default(|draft| draft.lacking.clone())
     }
 
     fn write_records(&self, writer: &Writer, pages: &[Page]) -> hollowcast::Result<()> {
@@ -292,7 +292,7 @@ impl ChangeSource for TopicSource {
     }
 
     fn write_changes(&self, writer: &ChangeWriter, _: &[Message]) -> hollowcast::Result<()> {
-        self.write(&self.draft.as_ref().map(Draft::pages).unwrap_or_default(), Sink::Changes(writer))
+        self.write(&self.draft.as_ref().map_or_default(Draft::pages), Sink::Changes(writer))
     }
 
     /// Kafka keeps its messages whatever has been read of them.

@@ -75,7 +75,7 @@ pub(super) fn width_of_names(command: &Command) -> usize {
 
 /// Returns what `command` does, to be printed beside names of this `width`.
 pub(super) fn summary(command: &Command, width: usize) -> String {
-    let text = command.get_about().map(ToString::to_string).unwrap_or_default();
+    let text = command.get_about().map_or_default(ToString::to_string);
     fitted(&text, &[], WIDTH.saturating_sub(width + MARGINS))
 }
 
@@ -83,7 +83,7 @@ fn description(option: &Arg, room: usize) -> String {
     if matches!(option.get_action(), ArgAction::Help) {
         return "Print help; --help explains each option".to_owned();
     }
-    let help = option.get_help().map(ToString::to_string).unwrap_or_default();
+    let help = option.get_help().map_or_default(ToString::to_string);
     let (text, stated_default) = help.split_at(help.find(" [default: ").unwrap_or(help.len()));
     let mut notes = vec![stated_default.to_owned()];
     if option.get_action().takes_values() {

@@ -69,7 +69,7 @@ impl Trials {
 
     /// The way to get a right that was denied, with the answer of the server.
     fn remedy(&self, right: &Right, error: &StoreError) -> String {
-        let answer = error.source().map(ToString::to_string).unwrap_or_default();
+        let answer = error.source().map_or_default(ToString::to_string);
         let remedy = match answer.contains("explicit deny") {
             true => "change the policy that denies it".to_owned(),
             false => key_permission(&answer).unwrap_or_else(|| right.remedy(&self.dataset)),
@@ -108,7 +108,7 @@ impl Trials {
                 Outcome::Missing => "missing",
                 Outcome::Untried => "not tried",
             };
-            let advice = trial.advice.as_ref().map(|advice| format!(": {advice}")).unwrap_or_default();
+            let advice = trial.advice.as_ref().map_or_default(|advice| format!(": {advice}"));
             vec![trial.right.to_owned(), trial.needed_by.to_owned(), format!("{result}{advice}")]
         };
         self.results.iter().map(row).collect()

@@ -142,7 +142,7 @@ fn listed_fields(model: &Model<'_>, structure: StructIndex) -> [String; 3] {
                 _ => (stored, None),
             };
             open.extend(inner.map(|inner| (inner, format!("{name}."), is_optional)));
-            let label = member.label.as_ref().map(|label| format!(" {label}")).unwrap_or_default();
+            let label = member.label.as_ref().map_or_default(|label| format!(" {label}"));
             // Without brackets, this name would set the prototype.
             let property = if name == "__proto__" { "[\"__proto__\"]".to_owned() } else { literal(&name) };
             lines[usize::from(is_optional)] += &format!("    {property}: \"{stored}{label}\",\n");

@@ -83,7 +83,7 @@ impl Publish {
         );
         let found = Proposal::find(given, &|| search.list()?.open(self.format))?;
         let note = found.note.filter(|note| note.to_string() != refusal.to_string());
-        let mut note = note.map(|note| format!("\nnote: {}", note.worded(command_line))).unwrap_or_default();
+        let mut note = note.map_or_default(|note| format!("\nnote: {}", note.worded(command_line)));
         if found.options.is_empty() {
             return Some(note);
         }

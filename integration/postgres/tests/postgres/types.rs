@@ -86,7 +86,7 @@ fn each_type_keeps_its_values_whatever_the_settings_of_the_server() {
                 hollowcast::schema::FieldKind::Group(group) => schema.optional_value(group).unwrap(),
                 hollowcast::schema::FieldKind::Slot { .. } => field,
             };
-            let label = schema.logical(structure, field).map(|label| format!(" {label}")).unwrap_or_default();
+            let label = schema.logical(structure, field).map_or_default(|label| format!(" {label}"));
             assert_eq!(schema.type_name(value.value_type().unwrap()) + &label, *field_type, "{declared}");
             let found: Vec<_> = records.iter().map(|record| record[&field.name].clone()).collect();
             let printed: Value = serde_json::from_str(printed)?;

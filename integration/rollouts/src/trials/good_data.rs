@@ -18,7 +18,7 @@ use crate::time::{MINUTE, SECOND, about, simulate, simulate_versions, within};
 use crate::world::{Hosts, PLAN, World};
 
 /// The mean time after which a consumer is killed. Two kills within a minute look like a crash loop, so shorter lives cause false alarms.
-const LIFE: Duration = Duration::from_secs(4 * 3600);
+const LIFE: Duration = Duration::from_hours(4);
 
 #[derive(Default)]
 struct Run {

@@ -27,7 +27,7 @@ use source::ClusterSource;
 /// The time between two requests for the topology.
 const PROBE: Duration = Duration::from_secs(1);
 /// The retention period if none is stated.
-const DEFAULT_RETENTION: Duration = Duration::from_secs(6 * 3600);
+const DEFAULT_RETENTION: Duration = Duration::from_hours(6);
 
 /// Feeds a dataset, or stands by for another feed, until `shutdown` is cancelled. `connect` is repeated until the cluster answers.
 ///

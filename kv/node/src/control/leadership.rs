@@ -214,6 +214,6 @@ fn next_step(members: &StoredMembership, group: &Group) -> Option<ChangeMembers<
         return Some(ChangeMembers::ReplaceAllVoters(voters));
     }
     let dropped: BTreeSet<_> =
-        members.membership().learner_ids().filter(|learner| Some(*learner) != added).collect();
+        members.membership().non_write_voter_ids().filter(|learner| Some(*learner) != added).collect();
     (!dropped.is_empty()).then_some(ChangeMembers::RemoveNodes(dropped))
 }

@@ -3,7 +3,7 @@
 use openraft::EntryPayload;
 use openraft::impls::leader_id_adv::LeaderId;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
 
 use super::{Commands, Entry, LogId, Membership, SnapshotMeta, StoredMembership, Types, Vote};
@@ -43,7 +43,7 @@ impl From<Membership> for Members {
             .get_joint_config()
             .iter()
             .map(|set| Voters { replicas: set.iter().copied().collect() });
-        Self { voters: voters.collect(), learners: membership.learner_ids().collect() }
+        Self { voters: voters.collect(), learners: membership.non_write_voter_ids().collect() }
     }
 }
 
@@ -78,7 +78,7 @@ impl From<LogEntry> for Entry {
 
 impl From<Progress> for SnapshotMeta {
     fn from(progress: Progress) -> Self {
-        let members = progress.members.map(Membership::from).unwrap_or_default();
+        let members = progress.members.map_or_default(Membership::from);
         Self {
             last_log_id: progress.applied.map(LogId::from),
             last_membership: StoredMembership::new(progress.members_entry.map(LogId::from), members),
@@ -109,25 +109,12 @@ impl From<AppendRequest> for AppendEntriesRequest<Types> {
     }
 }
 
-impl From<AppendEntriesResponse<Types>> for AppendReply {
-    fn from(response: AppendEntriesResponse<Types>) -> Self {
-        match response {
-            AppendEntriesResponse::Success => Self { is_appended: true, ..Self::default() },
-            AppendEntriesResponse::HigherVote(vote) => {
-                Self { higher_vote: Some(vote.into()), ..Self::default() }
-            }
-            AppendEntriesResponse::Conflict => Self::default(),
-            AppendEntriesResponse::PartialSuccess(_) => unreachable!("only a network shortens requests"),
-        }
-    }
-}
-
-impl From<AppendReply> for AppendEntriesResponse<Types> {
-    fn from(reply: AppendReply) -> Self {
-        match reply.higher_vote {
-            Some(vote) => Self::HigherVote(vote.into()),
-            None if reply.is_appended => Self::Success,
-            None => Self::Conflict,
+impl From<AppendResult<Types>> for AppendReply {
+    fn from(result: AppendResult<Types>) -> Self {
+        match result {
+            Ok(_) => Self { is_appended: true, ..Self::default() },
+            Err(AppendError::HigherVote(vote)) => Self { higher_vote: Some(vote.into()), ..Self::default() },
+            Err(AppendError::Conflict { .. }) => Self::default(),
         }
     }
 }
@@ -135,14 +122,15 @@ impl From<AppendReply> for AppendEntriesResponse<Types> {
 impl From<VoteRequest<Types>> for proto::VoteRequest {
     fn from(request: VoteRequest<Types>) -> Self {
         let (vote, last) = (Some(request.vote.into()), request.last_log_id.map(EntryId::from));
-        Self { vote, last, is_transfer: request.leadership_transfer, ..Self::default() }
+        let transfer_from = request.leadership_transfer_from.map(proto::Vote::from);
+        Self { vote, last, is_transfer: transfer_from.is_some(), transfer_from, ..Self::default() }
     }
 }
 
 impl From<proto::VoteRequest> for VoteRequest<Types> {
     fn from(request: proto::VoteRequest) -> Self {
         let (vote, last_log_id) = (request.vote.unwrap_or_default().into(), request.last.map(LogId::from));
-        Self { vote, last_log_id, leadership_transfer: request.is_transfer }
+        Self { vote, last_log_id, leadership_transfer_from: request.transfer_from.map(Vote::from) }
     }
 }
 

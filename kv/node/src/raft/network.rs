@@ -13,7 +13,7 @@ use hollowcast_kv_client::{Channel, Client, Error, ReplicaId};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{EmptyNode, RaftNetworkFactory, RaftNetworkV2};
@@ -101,7 +101,7 @@ impl RaftNetworkV2<Types> for Network {
         &mut self,
         requests: S,
         option: RPCOption,
-    ) -> BoxFuture<'_, Sent<BoxStream<'_, Sent<StreamAppendResult<Types>>>>>
+    ) -> BoxFuture<'_, Sent<BoxStream<'_, Sent<AppendResult<Types>>>>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
     {
@@ -112,7 +112,7 @@ impl RaftNetworkV2<Types> for Network {
         &mut self,
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
-    ) -> Sent<AppendEntriesResponse<Types>> {
+    ) -> Sent<AppendResult<Types>> {
         let (vote, previous) = (request.vote, request.prev_log_id);
         let last = request.entries.last().map(|entry| entry.log_id).or(previous);
         let known = self.acknowledged.lock().get(&self.to.replica).copied();
@@ -121,15 +121,20 @@ impl RaftNetworkV2<Types> for Network {
         let reply =
             answer(self.peer()?.append(AppendRequest { to: Some(self.to), ..request.into() })).await?;
         self.disks.note_reply(self.to.replica, &reply);
-        if reply.is_appended {
-            self.acknowledged.lock().insert(self.to.replica, (vote, last.max(acknowledged)));
-        } else if reply.higher_vote.is_none() && previous <= acknowledged {
+        match (reply.higher_vote, previous) {
+            (Some(higher), _) => Ok(Err(AppendError::HigherVote(higher.into()))),
+            _ if reply.is_appended => {
+                self.acknowledged.lock().insert(self.to.replica, (vote, last.max(acknowledged)));
+                Ok(Ok(last))
+            }
+            (_, Some(log_id)) if previous > acknowledged => {
+                Ok(Err(AppendError::Conflict { log_id, hint: None }))
+            }
             // The follower runs on an old copy of its folder. openraft asserts that this never happens.
-            return Err(unreachable(Error::unavailable(
-                "the follower has lost entries that it had acknowledged",
-            )));
+            _ => {
+                Err(unreachable(Error::unavailable("the follower has lost entries that it had acknowledged")))
+            }
         }
-        Ok(reply.into())
     }
 
     async fn vote(&mut self, request: VoteRequest<Types>, _: RPCOption) -> Sent<VoteResponse<Types>> {

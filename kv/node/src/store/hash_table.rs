@@ -82,7 +82,7 @@ impl HashTable {
     fn reserve(&mut self, bytes: u64) -> bool {
         let MemoryBudget { limit_bytes, used_bytes } = &*self.budget;
         let resize = |used: u64| Some(used - self.reserved_bytes + bytes).filter(|used| used <= limit_bytes);
-        let fits = used_bytes.fetch_update(Relaxed, Relaxed, resize).is_ok();
+        let fits = used_bytes.try_update(Relaxed, Relaxed, resize).is_ok();
         if fits {
             self.reserved_bytes = bytes;
         }

@@ -13,32 +13,36 @@ use super::shown;
 pub(in crate::ingest) const MAX_ENTRIES: usize = 1 << 18;
 
 /// The directory of an archive. Errors are the reason why it cannot be read.
-pub(in crate::ingest) struct Archive<'f>(ZipArchive<BufReader<&'f File>>);
+pub(in crate::ingest) struct Archive<'f> {
+    zip: ZipArchive<BufReader<&'f File>>,
+    paths: Vec<String>,
+}
 
 impl<'f> Archive<'f> {
     pub(in crate::ingest) fn open(file: &'f File) -> Result<Self, String> {
         if stated_parts(file).map_err(damaged)? > MAX_ENTRIES as u64 {
             return Err(format!("this one has more than {MAX_ENTRIES} files"));
         }
-        ZipArchive::new(BufReader::new(file)).map(Self).map_err(damaged)
+        let zip = ZipArchive::new(BufReader::new(file)).map_err(damaged)?;
+        let paths = zip.file_names().map(|path| path.map(String::from).map_err(damaged));
+        Ok(Self { paths: paths.collect::<Result<_, _>>()?, zip })
     }
 
     /// Returns the index and the path of each file.
     pub(in crate::ingest) fn files(&self) -> Vec<(usize, String)> {
-        let files = self.0.file_names().enumerate().filter(|(_, path)| is_data(path));
-        files.map(|(index, path)| (index, path.to_owned())).collect()
+        self.paths.iter().cloned().enumerate().filter(|(_, path)| is_data(path)).collect()
     }
 
     /// Whether the archive is a workbook or another document of an office program.
     pub(in crate::ingest) fn is_document(&self) -> bool {
         let parts = ["_rels/.rels", "xl/workbook.xml", "mimetype"];
-        self.0
-            .file_names()
+        self.paths
+            .iter()
             .any(|path| parts.contains(&path.replace('\\', "/").to_lowercase().trim_start_matches('/')))
     }
 
     pub(in crate::ingest) fn member(&mut self, index: usize) -> Result<Member, String> {
-        let file = self.0.by_index_raw(index).map_err(damaged)?;
+        let file = self.zip.by_index_raw(index).map_err(damaged)?;
         let is_deflated = match file.compression() {
             _ if file.encrypted() => return Err("this one needs a password".to_owned()),
             CompressionMethod::Stored => false,

@@ -67,7 +67,7 @@ pub(in crate::ingest) struct Rows<'a> {
 impl<'a> Rows<'a> {
     pub(in crate::ingest) fn new(bytes: &'a [u8], line: u64, dialect: Dialect) -> Self {
         let text = str::from_utf8(bytes)
-            .unwrap_or_else(|_| bytes.utf8_chunks().next().map(|chunk| chunk.valid()).unwrap_or_default());
+            .unwrap_or_else(|_| bytes.utf8_chunks().next().map_or_default(|chunk| chunk.valid()));
         let invalid = bytes.get(text.len()).copied();
         let marks = Marks::of(text.as_bytes(), dialect.delimiter.byte());
         Self { text, invalid, dialect, marks, at: 0, line, row_start: 0, cells: Vec::new() }

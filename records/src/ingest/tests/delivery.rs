@@ -40,7 +40,7 @@ async fn delivered(refused: u64, misfit: u64) -> (Vec<u64>, String) {
     let comparison = RowComparison::new(producer.state(), index).unwrap();
     let delivery = Delivery::Compared(&comparison, &|_| unreachable!("no record is unchanged"));
     let result = deliver(&[file], &schema, index, delivery, options, &|_| {}, &sink);
-    (accepted.into_inner().unwrap(), result.err().map(|error| error.to_string()).unwrap_or_default())
+    (accepted.into_inner().unwrap(), result.err().map_or_default(|error| error.to_string()))
 }
 
 #[tokio::test]

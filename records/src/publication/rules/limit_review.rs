@@ -118,7 +118,7 @@ impl<'r> StoredLimit<'r> {
     }
 
     fn for_type(&self, name: &str, value: Limit) -> Rule {
-        let field = self.field.map(|field| format!(":{field}")).unwrap_or_default();
+        let field = self.field.map_or_default(|field| format!(":{field}"));
         Rule { kind: self.rule.kind.clone(), text: format!("{name}{field}={}", CountLimit(value)) }
     }
 }

@@ -11,7 +11,7 @@ const GROWTH_BYTES: usize = 1 << 10;
 
 /// Returns the number of bits that `number` needs.
 pub(super) fn width_of(number: u64) -> u32 {
-    u64::BITS - number.leading_zeros()
+    number.bit_width()
 }
 
 /// Returns the lowest `width` bits of `word`, for a width below 64.

@@ -143,7 +143,7 @@ impl<'s> Inputs<'s> {
 
     /// Takes all that is left of a stream.
     pub(super) fn rest(&mut self, stream: Stream) -> &'s [u8] {
-        self.streams.get_mut(stream.0).map(std::mem::take).unwrap_or_default()
+        self.streams.get_mut(stream.0).map_or_default(std::mem::take)
     }
 
     #[inline(always)]

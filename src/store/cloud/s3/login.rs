@@ -20,7 +20,7 @@ use crate::store::failure::how_to_log_in;
 use crate::store::login::LoginError;
 
 /// How often a `credential_process` is run again if it states no expiry.
-const RELOAD_PROCESS: Duration = Duration::from_secs(900);
+const RELOAD_PROCESS: Duration = Duration::from_mins(15);
 
 /// The settings with which a profile states its credentials. The first one that it has decides.
 const OF_PROFILE: [&str; 9] = [

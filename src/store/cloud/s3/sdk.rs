@@ -178,7 +178,7 @@ impl<'a> Sdk<'a> {
 
 /// The innermost cause of an error of the SDK. The outer ones say little, and may quote a token.
 fn reason(error: &(dyn Error + 'static)) -> String {
-    let reason = causes(error).last().map(ToString::to_string).unwrap_or_default().trim().replace('\n', " ");
+    let reason = causes(error).last().map_or_default(ToString::to_string).trim().replace('\n', " ");
     if reason.contains("external process, could not parse") {
         // The SDK's words quote the output.
         "credential_process must print JSON with Version 1, AccessKeyId and SecretAccessKey, and an Expiration must be a \

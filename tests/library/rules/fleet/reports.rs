@@ -145,7 +145,7 @@ async fn a_survey_names_the_stuck_ones_first_by_the_clock_of_the_store() {
     let _successor = start(world.consumer().host("busy")).await;
     picky.refresh().await.unwrap_err();
     pass(730).await;
-    let next_year = world.dataset.environment().clock.now() + Duration::from_secs(365 * 86_400);
+    let next_year = world.dataset.environment().clock.now() + Duration::from_hours(365 * 24);
     let wrong = Environment { clock: Arc::new(PausableClock::starting_at(next_year)), ..environment(4) };
     let mut fleet = Fleet::open(&world.dataset.clone().with_environment(wrong)).unwrap();
     let consumers = fleet.survey(&picky.entry().unwrap()).await.unwrap().consumers;

@@ -125,7 +125,7 @@ impl Protobuf {
     /// Returns the tags for the versions after `continued`. Fails if a number has changed its meaning since that
     /// version.
     pub(super) fn tags_after(&self, continued: Option<&State>, setup: &Setup) -> Result<Tags> {
-        let mut earlier = continued.map(|state| Numbers::of(state.tags())).unwrap_or_default();
+        let mut earlier = continued.map_or_default(|state| Numbers::of(state.tags()));
         let mut numbers = Numbers::default();
         for (topic, TopicTypes { key, value, .. }) in setup.topics.iter().zip(&self.topics) {
             let renaming = setup.fill.renaming(&topic.type_name);

@@ -103,7 +103,7 @@ fn find_all(
             at.with_context(|| format!("{entry} names the type {type_name}, which kafka.topics lacks"))?;
         let message = pool.get_message_by_name(name).with_context(|| {
             let similar = pool.all_messages().find(|known| name.rsplit('.').next() == Some(known.name()));
-            let similar = similar.map(|known| format!(", such as {}", known.full_name())).unwrap_or_default();
+            let similar = similar.map_or_default(|known| format!(", such as {}", known.full_name()));
             format!("the descriptor set has no message {name}: write a full name with its package{similar}")
         })?;
         ensure!(

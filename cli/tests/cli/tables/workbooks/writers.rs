@@ -51,3 +51,13 @@ fn a_cell_without_a_place_follows_the_one_before_it() {
     let sandbox = first("1.xlsx", edited(&[("Teas", &cells)], "", &[]), &[]).0;
     assert_eq!(records(&sandbox), "{'id':1,'a':2}{'id':3,'a':4}");
 }
+
+/// The two bytes of `é` in UTF-8 are two letters in Latin-1. Only a declaration at the start counts.
+#[test]
+fn a_part_has_the_encoding_that_it_declares() {
+    let declaration = r#"<?xml version="1.0" encoding="ISO-8859-1"?>"#;
+    for (tag, name) in [("<worksheet>", "ThÃ©"), ("</row>", "Thé")] {
+        let book = edited_sheet(&["id|name", "1|Thé"], &[(tag, &format!("{declaration}{tag}"))]);
+        assert_eq!(records(&first("1.xlsx", book, &[]).0), format!("{{'id':1,'name':'{name}'}}"));
+    }
+}

@@ -191,7 +191,7 @@ async fn get_through(cluster: &Cluster, node: u32, key: &str, linearizable: bool
         at_least: None,
     };
     let reply = within(Duration::from_secs(10), KvClient::new(cluster.channel(node)?).get(request)).await?;
-    Ok(reply.into_inner().entry.map(|entry| text(&entry.value)).unwrap_or_default())
+    Ok(reply.into_inner().entry.map_or_default(|entry| text(&entry.value)))
 }
 
 /// With four shards, some leader would choose another replica than its own by chance.

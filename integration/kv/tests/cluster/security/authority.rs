@@ -9,7 +9,7 @@ use hollowcast_kv_trials::{Cluster, Layout};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use tempfile::TempDir;
 
-pub(super) const DAY: Duration = Duration::from_secs(86_400);
+pub(super) const DAY: Duration = Duration::from_hours(24);
 
 const ACCESS: &str = "[access]
 peers = ['node1', 'node2', 'node3', 'proxy']

@@ -84,8 +84,7 @@ impl Waits {
         let waits: Vec<_> =
             waits.map(|((_, description), (first, last))| (last - first, description)).collect();
         let longest = waits.iter().max_by(|one, other| one.0.total_cmp(&other.0));
-        let (seconds, description) =
-            longest.map(|(seconds, text)| (*seconds, (*text).clone())).unwrap_or_default();
+        let (seconds, description) = longest.map_or_default(|(seconds, text)| (*seconds, (*text).clone()));
         (waits.len(), seconds, description)
     }
 }

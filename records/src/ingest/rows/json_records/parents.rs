@@ -116,7 +116,7 @@ impl Parents {
         for field in &self.fields {
             field.refuse_own(&walker.scanner, &copy[start..])?;
             let value = field.value(walker).and_then(|value| self.bytes.get(value));
-            members.extend(field.written_name.bytes().chain([b':']));
+            members.extend(field.written_name.bytes().chain(*b":"));
             members.extend_from_slice(value.unwrap_or(b"null"));
             members.push(b',');
         }

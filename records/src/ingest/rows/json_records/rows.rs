@@ -70,7 +70,7 @@ impl<'a> RowCopier<'a> {
                 continue;
             };
             copy.push(if row.count == 1 { b'{' } else { b',' });
-            copy.extend(name.bytes().chain([b':']));
+            copy.extend(name.bytes().chain(*b":"));
             let start = copy.len();
             scanner.pass_value(Some(copy))?;
             self.cells.push(start..copy.len());
@@ -120,7 +120,7 @@ impl<'a> RowCopier<'a> {
     /// Moves past a value beside the records, and compares it with the names if it may be their header.
     pub(super) fn pass_beside(&self, walker: &mut Walker<'_>) -> Result<(), InputError> {
         let scanner = &mut walker.scanner;
-        let member = walker.above.last().map(|level| scanner.name_in(&level.container)).unwrap_or_default();
+        let member = walker.above.last().map_or_default(|level| scanner.name_in(&level.container));
         let is_header = self.has_names() && HEADER_MEMBERS.iter().any(|name| is_same(name, &member));
         if !is_header || scanner.peek()? != Some(b'[') {
             return scanner.pass_value(None);

@@ -53,7 +53,7 @@ impl fmt::Display for Area {
 }
 
 fn letters(column: u32) -> String {
-    let mut name = (column / 26).checked_sub(1).map(letters).unwrap_or_default();
+    let mut name = (column / 26).checked_sub(1).map_or_default(letters);
     name.push(char::from(b'A' + (column % 26) as u8));
     name
 }

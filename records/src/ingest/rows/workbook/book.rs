@@ -74,18 +74,18 @@ impl Book {
     fn read_main(&mut self, part: &mut Part<'_>, links: &Links) -> Result<(), InputError> {
         while part.next_within(0)? {
             match part.name() {
-                b"workbook" => {
+                "workbook" => {
                     self.is_strict |= part.attribute("conformance")?.is_some_and(|it| it == "strict");
                 }
                 // An extension has an element of the same name.
-                b"workbookPr" => self.is_1904 |= part.flag("date1904")? == Some(true),
-                b"calcPr" => {
+                "workbookPr" => self.is_1904 |= part.flag("date1904")? == Some(true),
+                "calcPr" => {
                     // XlsxWriter has this id. In the manual mode, it asks for no calculation although it has made none.
                     let is_left_manual =
                         part.parsed("calcId")? == Some(124_519) && part.flag("calcOnSave")? == Some(false);
                     self.is_uncalculated |= is_left_manual || part.flag("fullCalcOnLoad")? == Some(true);
                 }
-                b"sheet" => {
+                "sheet" => {
                     let (name, link) = (text_of(part, "name")?, text_of(part, "id")?);
                     let is_visible = part.attribute("state")?.is_none_or(|state| state == "visible");
                     match links.targets.get(&link) {
@@ -107,7 +107,7 @@ impl Book {
         // Growing by doubling could take twice the limit.
         self.texts.reserve_exact(part.size as usize);
         while part.next_within(0)? {
-            if part.name() == b"si" {
+            if part.name() == "si" {
                 let text = part.rich_text()?;
                 // Another encoding may take fewer bytes than UTF-8.
                 if (self.texts.len() + text.len()) as u64 > MAX_SHARED_BYTES {
@@ -124,11 +124,11 @@ impl Book {
     fn read_styles(&mut self, part: &mut Part<'_>) -> Result<(), InputError> {
         while part.next_within(0)? {
             // Conditional formats and named styles have elements of the same names.
-            let (depth, is_list) = (part.depth, matches!(part.name(), b"numFmts" | b"cellXfs"));
+            let (depth, is_list) = (part.depth, matches!(part.name(), "numFmts" | "cellXfs"));
             while is_list && part.next_within(depth)? {
                 match (part.name(), part.parsed("numFmtId")?) {
-                    (b"xf", id) => self.styles.push(id.unwrap_or(0)),
-                    (b"numFmt", Some(id)) => {
+                    ("xf", id) => self.styles.push(id.unwrap_or(0)),
+                    ("numFmt", Some(id)) => {
                         let code = part.attribute("formatCode")?;
                         self.formats.extend(code.map(|code| (id, NumberFormat::of(&code))));
                         check_count(part, "its number formats", self.formats.len())?;
@@ -147,7 +147,7 @@ impl Links {
         let (mut part, mut targets) =
             (package.shared(&format!("{folder}/_rels/{name}.rels"))?, HashMap::new());
         while part.next_within(0)? {
-            if part.name() == b"Relationship" {
+            if part.name() == "Relationship" {
                 let kind = text_of(&part, "Type")?.rsplit('/').next().unwrap_or_default().to_owned();
                 targets.insert(text_of(&part, "Id")?, (kind, text_of(&part, "Target")?));
                 check_count(&part, "its parts", targets.len())?;

@@ -92,24 +92,24 @@ impl<'b, 'p> Cells<'b, 'p> {
         while self.part.next_within(0)? {
             self.rows_depth = self.rows_depth.filter(|depth| self.part.depth > *depth);
             match (self.part.name(), self.rows_depth) {
-                (b"c", Some(_)) => {
+                ("c", Some(_)) => {
                     if let Some(cell) = self.cell()? {
                         return Ok(Some(cell));
                     }
                 }
-                (b"row", Some(_)) => {
+                ("row", Some(_)) => {
                     let stated = self.part.parsed::<u32>("r")?.and_then(|number| number.checked_sub(1));
                     self.row = stated.or(Some(self.row.map_or(0, |row| row.saturating_add(1))));
                     self.column = 0;
                 }
-                (b"sheetData", None) => self.rows_depth = Some(self.part.depth),
-                (b"sheetCalcPr", None) => {
+                ("sheetData", None) => self.rows_depth = Some(self.part.depth),
+                ("sheetCalcPr", None) => {
                     self.is_uncalculated |= self.part.flag("fullCalcOnLoad")? == Some(true);
                 }
-                (b"mergeCell", None) if self.merged.len() == MAX_MERGED_RANGES => {
+                ("mergeCell", None) if self.merged.len() == MAX_MERGED_RANGES => {
                     return Err(exceeded(self.part.source, "its merged ranges", MAX_MERGED_RANGES));
                 }
-                (b"mergeCell", None) => self.merged.extend(self.part.parsed::<Area>("ref")?),
+                ("mergeCell", None) => self.merged.extend(self.part.parsed::<Area>("ref")?),
                 _ => {}
             }
         }
@@ -129,12 +129,12 @@ impl<'b, 'p> Cells<'b, 'p> {
         while self.part.next_within(depth)? {
             match self.part.name() {
                 _ if self.part.depth > depth + 1 => {}
-                b"is" => value = Some(Value::Text(self.part.rich_text()?.into())),
-                b"v" if kind != Kind::InlineText => {
+                "is" => value = Some(Value::Text(self.part.rich_text()?.into())),
+                "v" if kind != Kind::InlineText => {
                     let text = self.part.content()?;
                     value = self.value(kind, style, text)?;
                 }
-                b"f" => {
+                "f" => {
                     has_formula = true;
                     if matches!(self.part.attribute("t")?.as_deref(), Some("array" | "dataTable"))
                         && let Some(area) = self.part.parsed::<Area>("ref")?

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::BufReader;
 
 use zip::ZipArchive;
+use zip::result::ZipResult;
 
 use super::part::Part;
 use super::{damaged, exceeded};
@@ -34,8 +35,8 @@ impl<'p> Package<'p> {
             return Err(exceeded(source, "its parts", MAX_ENTRIES));
         }
         let archive = ZipArchive::new(BufReader::new(file)).map_err(|error| damaged(source, error))?;
-        let part = |index| Some((resolved("", archive.name_for_index(index)?), index));
-        let parts = (0..archive.len()).filter_map(part).collect();
+        let parts = archive.file_names().zip(0..).map(|(name, index)| Ok((resolved("", &name?), index)));
+        let parts = parts.collect::<ZipResult<_>>().map_err(|error| damaged(source, error))?;
         Ok(Self { source, meter, archive, parts, shared_bytes: 0 })
     }
 

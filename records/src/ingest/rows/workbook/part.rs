@@ -6,6 +6,7 @@ use std::fs::File;
 use std::io::{BufReader, Read, Take};
 use std::str::FromStr;
 
+use quick_xml::encoding::DecodingReader;
 use quick_xml::escape::resolve_xml_entity;
 use quick_xml::events::{BytesStart, Event};
 use quick_xml::{Reader, XmlVersion};
@@ -27,7 +28,7 @@ pub(super) struct Part<'p> {
     pub(super) source: &'p Source,
     meter: &'p Meter<'p>,
     /// The outer limit is that of one event, and the inner one is just above `size`.
-    reader: Reader<Take<BufReader<Take<ZipFile<'p, BufReader<File>>>>>>,
+    reader: Reader<Take<DecodingReader<BufReader<Take<ZipFile<'p, BufReader<File>>>>>>>,
     buffer: Vec<u8>,
     /// The last start tag.
     tag: BytesStart<'static>,
@@ -48,7 +49,8 @@ enum Step {
 impl<'p> Part<'p> {
     pub(super) fn new(source: &'p Source, meter: &'p Meter<'p>, file: ZipFile<'p, BufReader<File>>) -> Self {
         let size = file.size();
-        let mut reader = Reader::from_reader(BufReader::new(file.take(size.saturating_add(1))).take(0));
+        let bytes = BufReader::new(file.take(size.saturating_add(1)));
+        let mut reader = Reader::from_reader(DecodingReader::new(bytes).take(0));
         reader.config_mut().expand_empty_elements = true;
         reader.config_mut().check_end_names = false;
         Self { source, meter, reader, buffer: Vec::new(), tag: BytesStart::new(""), depth: 0, size }
@@ -67,7 +69,7 @@ impl<'p> Part<'p> {
     }
 
     /// Returns the name of the last start tag.
-    pub(super) fn name(&self) -> &[u8] {
+    pub(super) fn name(&self) -> &str {
         self.tag.local_name().into_inner()
     }
 
@@ -76,9 +78,8 @@ impl<'p> Part<'p> {
         for attribute in self.tag.attributes().with_checks(false) {
             let attribute = attribute.map_err(|error| self.damaged(error))?;
             let key = attribute.key;
-            if key.local_name().as_ref() == name.as_bytes() && key.as_namespace_binding().is_none() {
-                let value =
-                    attribute.decoded_and_normalized_value(XmlVersion::Implicit1_0, self.reader.decoder());
+            if key.local_name().into_inner() == name && key.as_namespace_binding().is_none() {
+                let value = attribute.normalized_value(XmlVersion::Implicit1_0);
                 return value.map(Some).map_err(|error| self.damaged(error));
             }
         }
@@ -108,8 +109,8 @@ impl<'p> Part<'p> {
         let (depth, mut text) = (self.depth, String::new());
         while self.next_within(depth)? {
             match self.name() {
-                b"rPh" => _ = self.content()?,
-                b"t" => {
+                "rPh" => _ = self.content()?,
+                "t" => {
                     let keeps_spaces = self.attribute("space")?.is_some_and(|space| space == "preserve");
                     let run = self.content()?;
                     text += &unescaped(if keeps_spaces { &run } else { run.trim_ascii() });
@@ -135,11 +136,12 @@ impl<'p> Part<'p> {
         self.meter.advance(0).map_err(|stopped| source.read_error(0, stopped))?;
         self.buffer.clear();
         self.reader.get_mut().set_limit(MAX_TEXT_BYTES + 1);
+        let is_first = self.reader.buffer_position() == 0;
         let event = self.reader.read_event_into(&mut self.buffer);
         if self.reader.get_ref().limit() == 0 {
             return Err(too_long(source));
         }
-        if self.reader.get_ref().get_ref().get_ref().limit() == 0 {
+        if self.reader.get_ref().get_ref().get_ref().get_ref().limit() == 0 {
             return Err(damaged(source, "a part states a wrong size"));
         }
         match (event.map_err(|error| damaged(source, error))?, text) {
@@ -149,6 +151,12 @@ impl<'p> Part<'p> {
             }
             (Event::Start(_), _) => {
                 return Err(damaged(source, "an element is too deep, or its name too long"));
+            }
+            // The decoder panics if its encoding changes later.
+            (Event::Decl(declaration), _) if is_first => {
+                if let Some(encoding) = declaration.encoder().filter(|named| named.is_ascii_compatible()) {
+                    self.reader.get_mut().get_mut().set_encoding(encoding);
+                }
             }
             (Event::End(_), _) => self.depth = self.depth.saturating_sub(1),
             (Event::Eof, _) if self.depth == 0 => return Ok(Step::EndOfPart),
@@ -168,11 +176,11 @@ fn too_long(source: &Source) -> InputError {
 
 fn append(event: &Event<'_>, text: &mut String) -> Option<()> {
     match event {
-        Event::Text(part) => text.push_str(&part.xml10_content().ok()?),
-        Event::CData(part) => text.push_str(&part.xml10_content().ok()?),
+        Event::Text(part) => text.push_str(&part.xml10_content()),
+        Event::CData(part) => text.push_str(&part.xml10_content()),
         Event::GeneralRef(reference) => match reference.resolve_char_ref().ok()? {
             Some(character) => text.push(character),
-            None => text.push_str(resolve_xml_entity(&reference.decode().ok()?)?),
+            None => text.push_str(resolve_xml_entity(reference)?),
         },
         _ => {}
     }

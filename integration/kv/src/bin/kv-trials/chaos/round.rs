@@ -151,5 +151,5 @@ impl<'t> Round<'t> {
 }
 
 fn value_of(entry: Option<&Entry>) -> String {
-    entry.map(|entry| text(&entry.value)).unwrap_or_default()
+    entry.map_or_default(|entry| text(&entry.value))
 }
