@@ -8,6 +8,7 @@ use crate::settings::Properties;
 
 /// Prepares a client for `url` that trusts the authorities of the system, of the brokers and of `https.ca.location`.
 pub(crate) fn client_for(url: &Url, properties: &Properties) -> Result<ClientBuilder> {
+    Proxy::check_variables().map_err(Error::msg)?;
     if url.scheme() == "http" {
         // The system may have no root certificates.
         return Ok(Client::builder().tls_certs_only([]));

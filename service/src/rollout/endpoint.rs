@@ -48,6 +48,7 @@ impl Endpoint {
                 "this program was built without the feature `https`: build it with --features https",
             ));
         }
+        Proxy::check_variables().map_err(|problem| refuse(&problem))?;
         // A redirection would turn a POST into a GET.
         let client = Client::builder().redirect(Policy::none()).connect_timeout(CONNECT_TIMEOUT).build();
         let client = client.map_err(|error| refuse(&format!("{:#}", anyhow::Error::from(error))))?;

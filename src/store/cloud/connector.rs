@@ -18,7 +18,7 @@ use crate::store::clients::{Clients, SharedClient};
 use crate::store::failure::tls_advice;
 use crate::store::foreign::AcceptsGzip;
 use crate::store::timeouts::Timeouts;
-use crate::store::{Failure, RetryOptions};
+use crate::store::{Failure, Proxy, RetryOptions};
 use crate::workers::Registry;
 
 /// The longest silence of a store: until it answers a small request, and between two pieces of an answer.
@@ -27,7 +27,7 @@ const SILENCE: Duration = Duration::from_secs(4);
 /// The longest time in which a store puts the parts of an upload together. Some servers copy all parts.
 const ASSEMBLY: Duration = Duration::from_secs(120);
 /// The longest time of any request. It ends those that no other limit does.
-const LONGEST: Duration = Duration::from_secs(1800);
+const LONGEST: Duration = Duration::from_mins(30);
 /// Larger requests have a time limit that grows with their size. Log entries and hints are smaller.
 const SMALL_BYTES: usize = 64 << 10;
 /// The slowest connection that can upload, in bytes a second: half of what each of 8 connections has on a link of 5 Mbit/s.
@@ -45,6 +45,8 @@ pub(super) struct Connector {
 
 impl HttpConnector for Connector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
+        Proxy::check_variables()
+            .map_err(|problem| object_store::Error::Generic { store: "HTTP", source: problem.into() })?;
         let service = Service::new(options, self.ca_bundle)?;
         // Invalid options fail here, before any request.
         service.client(1, false)?;
@@ -270,7 +272,7 @@ mod tests {
     impl HttpService for Busy {
         async fn call(&self, _: HttpRequest) -> Result<HttpResponse, HttpError> {
             let mut answer = HttpResponse::new(HttpResponseBody::from(String::new()));
-            if self.0.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok() {
+            if self.0.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok() {
                 *answer.status_mut() = 503.try_into().expect("a status");
             }
             Ok(answer)

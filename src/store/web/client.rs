@@ -51,6 +51,10 @@ impl Client {
             }
             token_file = (!value.is_empty()).then(|| PathBuf::from(value));
         }
+        Proxy::check_variables().map_err(|problem| StoreError::Settings {
+            url: origin.to_owned(),
+            source: failed(problem).into(),
+        })?;
         let url = Url::parse(origin).expect("the origin comes from a URL");
         let client = Self {
             clients: Clients::new(&CLIENTS, url.scheme()),
