@@ -45,7 +45,7 @@ system_packages() {
 # find a program that today's code does not build.
 remove_own_artifacts() {
     local debug=$CARGO_TARGET_DIR/debug packages
-    [ -d "$debug/deps" ] || return 0
+    [ -d "$debug" ] || return 0
     packages=$(cargo metadata --locked --format-version 1 | python3 -c '
 import json, sys
 print(*("--package=" + package["name"] for package in json.load(sys.stdin)["packages"] if not package["source"]))')
@@ -53,8 +53,8 @@ print(*("--package=" + package["name"] for package in json.load(sys.stdin)["pack
     cargo clean --locked --quiet $packages
     # Cargo knows neither the output of our scripts, nor that of crates that were renamed or removed.
     find "$CARGO_TARGET_DIR" -mindepth 1 -maxdepth 1 ! -name debug ! -name CACHEDIR.TAG -exec rm -rf {} +
-    find "$debug" -mindepth 1 -maxdepth 1 ! -name deps ! -name build ! -name .fingerprint -exec rm -rf {} +
-    find "$debug/deps" -type f \( -name '*hollowcast*' -o ! -name '*.*' \) -delete
+    find "$debug" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} +
+    rm -rf "$debug"/build/hollowcast*
 }
 
 reason_to_empty_cache() {

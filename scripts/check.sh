@@ -256,7 +256,8 @@ trial() {
 programs() {
     if [ -n "${has_programs:-}" ]; then return; fi
     has_programs=yes
-    step "build of the programs" cargo test --locked --no-run --workspace --test cli --test program --test python --test addon
+    # Only with `build --lib` does Cargo put the extensions beside the programs.
+    step "build of the programs" cargo build --locked --workspace --lib --test cli --test program --test python --test addon
 }
 
 # Repeats the failures at the end, because thousands of passed tests may follow the first one. Fails if one of the filters matches no test.

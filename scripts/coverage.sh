@@ -24,7 +24,7 @@ scripts/check.sh --short features long stores python readers
 
 "$llvm/llvm-profdata" merge --sparse --failure-mode all --output "$profiles/all.profdata" "$profiles"/*.profraw
 objects=()
-for file in "$CARGO_TARGET_DIR"/debug/{deps,examples}/*; do
+for file in "$CARGO_TARGET_DIR"/debug/{build/hollowcast*/*/out,examples}/*; do
     if [ -f "$file" ] && [ -x "$file" ] && grep -q __llvm_covmap "$file"; then objects+=(--object "$file"); fi
 done
 "$llvm/llvm-cov" export --format lcov --skip-functions --instr-profile "$profiles/all.profdata" \

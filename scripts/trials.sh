@@ -82,7 +82,7 @@ trial_histories() {
 }
 
 trial_frameworks() {
-    cargo test --locked --no-run --workspace --test cli --test python --test addon
+    cargo build --locked --workspace --lib --test cli --test python --test addon
     integration/frameworks/run.sh "$target/debug" "${parts[@]}"
 }
 

@@ -111,11 +111,14 @@ class Ci(unittest.TestCase):
         self.ci(DURING_TESTS="cargo build --offline")
         target = self.cache / "target"
         self.assertTrue((target / "debug/own").exists())
-        for name in ["debug/deps/libserde-1.rlib", "debug/deps/libhollowcast_gone.so", "debug/gone", "gone"]:
+        self.assertTrue(any(target.glob("debug/build/own/*/out/own*")), "Cargo has changed the layout of its folder")
+        dependency = "debug/build/serde/1/out/libserde-1.rlib"
+        for name in [dependency, "debug/build/hollowcast-gone/1/out/test-1", "debug/gone", "gone"]:
+            (target / name).parent.mkdir(parents=True, exist_ok=True)
             (target / name).touch()
         self.ci()
         self.assertEqual([*target.rglob("own*"), *target.rglob("*gone*")], [])
-        self.assertTrue((target / "debug/deps/libserde-1.rlib").exists())
+        self.assertTrue((target / dependency).exists())
 
     def test_the_cache_is_emptied(self):
         for program, output in [("du", "16GB"), ("df", "Avail 9GB"), ("java", "2")]:

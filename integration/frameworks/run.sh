@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh BUILD_FOLDER [PART...]: tries the libraries in the servers, tools and runtimes of their users.
-# BUILD_FOLDER has the program and, in deps/, both extensions. It needs Linux and micromamba.
+# BUILD_FOLDER has the program and both extensions. It needs Linux and micromamba.
 # The parts are listed below, and all run by default. ONLY chooses servers by a part of their name.
 set -euo pipefail
 built=$(realpath "$1")
@@ -10,7 +10,7 @@ root=$PWD here=$PWD/integration/frameworks
 all_parts=(servers node-tools python=3.10 python=3.15 nodejs=20 nodejs=26 openjdk=17 openjdk=25 go-nocgo=1.24 go-nocgo=1.26)
 tools=$(realpath -m "${HOLLOWCAST_SERVERS:-target/servers}")
 export HOLLOWCAST_SERVERS=$tools HOLLOWCAST_PROGRAM=${HOLLOWCAST_PROGRAM:-$built/hollowcast}
-export HOLLOWCAST_ADDON=${HOLLOWCAST_ADDON:-$built/deps/libhollowcast_node.so}
+export HOLLOWCAST_ADDON=${HOLLOWCAST_ADDON:-$built/libhollowcast_node.so}
 
 # use_conda NAME PACKAGE...: installs packages once, and puts their programs first in the PATH.
 use_conda() {
@@ -26,7 +26,7 @@ use_conda() {
 # use_python_packages PIP_ARGUMENT...: makes these packages and ours importable.
 use_python_packages() {
     python3 -m pip install --quiet --root-user-action ignore --disable-pip-version-check --no-compile --only-binary :all: "$@"
-    ln -sf "${HOLLOWCAST_EXTENSION:-$built/deps/libhollowcast_python.so}" bindings/python/hollowcast/_native.abi3.so
+    ln -sf "${HOLLOWCAST_EXTENSION:-$built/libhollowcast_python.so}" bindings/python/hollowcast/_native.abi3.so
     export PYTHONPATH=$root/bindings/python
 }
 

@@ -38,7 +38,7 @@ check_java() {
 }
 
 check_node() {
-    export HOLLOWCAST_ADDON=$built/deps/libhollowcast_node.$suffix
+    export HOLLOWCAST_ADDON=$built/libhollowcast_node.$suffix
     cd "$manual"
     node --test --test-reporter spec --test-name-pattern 'README|docs/' bindings/node/test/{readme,intervals}.test.mjs
     mkdir node_modules
@@ -49,7 +49,7 @@ check_node() {
 
 check_python() {
     cd "$manual/bindings/python"
-    ln -s "$built/deps/libhollowcast_python.$suffix" hollowcast/_native.abi3.so
+    ln -s "$built/libhollowcast_python.$suffix" hollowcast/_native.abi3.so
     PYTHONPATH=$PWD:$tools/pytest PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 COMMAND_LINE=$HOLLOWCAST_PROGRAM \
         python3 -m pytest --quiet tests/test_{documents,services}.py -k 'real_results or service_of_the_readme'
 }
@@ -71,7 +71,7 @@ check_rust() {
 for part; do
     declare -F "check_$part" >/dev/null || { echo "there is no part '$part'; the first lines of $0 list them" >&2 && exit 2; }
 done
-cargo test --quiet --locked --no-run --workspace --test cli --test program --test python --test addon
+cargo build --quiet --locked --workspace --lib --test cli --test program --test python --test addon
 manual=$(mktemp -d)
 trap 'rm -rf "$manual"' EXIT
 python3 -B "$here/unpack.py" "$manual"

@@ -37,7 +37,7 @@ java_reader() {
 
 node_reader() {
     local modules=$tools/eslint/node_modules
-    export HOLLOWCAST_ADDON=${HOLLOWCAST_ADDON:-$target/debug/deps/libhollowcast_node.$suffix} HOLLOWCAST_SERVERS=$tools
+    export HOLLOWCAST_ADDON=${HOLLOWCAST_ADDON:-$target/debug/libhollowcast_node.$suffix} HOLLOWCAST_SERVERS=$tools
     (cd bindings/node && NODE_PATH=$modules "$modules/.bin/eslint" --max-warnings 0)
     "$modules/.bin/tsc" --project bindings/node --typeRoots "$modules/@types"
     # A soak takes as long as it was asked to.
@@ -51,7 +51,7 @@ node_reader() {
 }
 
 python_reader() {
-    ln -sf "${HOLLOWCAST_EXTENSION:-$target/debug/deps/libhollowcast_python.$suffix}" bindings/python/hollowcast/_native.abi3.so
+    ln -sf "${HOLLOWCAST_EXTENSION:-$target/debug/libhollowcast_python.$suffix}" bindings/python/hollowcast/_native.abi3.so
     local reader=(env PYTHONPATH=bindings/python python3 -B bindings/python/tests/corpus_reader.py)
     corpus "${reader[@]}"
     corpus --packed "${reader[@]}"

@@ -14,7 +14,7 @@ for language in "${@:3}"; do
     case $language in
         rust) launcher "$built/examples/references-probe" ;;
         go) CGO_ENABLED=0 go -C "$here" build -buildvcs=false -o "$out/go" . ;;
-        node) launcher env HOLLOWCAST_ADDON="$built/deps/libhollowcast_node.$suffix" node "$here/probe.js" ;;
+        node) launcher env HOLLOWCAST_ADDON="$built/libhollowcast_node.$suffix" node "$here/probe.js" ;;
         java)
             javac -J-XX:TieredStopAtLevel=1 -encoding utf8 -Xlint:all -Werror -d "$out/classes" \
                 "$bindings"/java/src/main/java/hollowcast/*.java "$here/Probe.java"
@@ -23,7 +23,7 @@ for language in "${@:3}"; do
         python)
             mkdir -p "$out/packages/hollowcast"
             cp "$bindings"/python/hollowcast/*.py "$out/packages/hollowcast"
-            ln -s "$built/deps/libhollowcast_python.$suffix" "$out/packages/hollowcast/_native.abi3.so"
+            ln -s "$built/libhollowcast_python.$suffix" "$out/packages/hollowcast/_native.abi3.so"
             launcher env PYTHONPATH="$out/packages" PYTHONUTF8=1 python3 "$here/probe.py"
             ;;
     esac
