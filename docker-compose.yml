@@ -109,7 +109,7 @@ services:
       - postgres:/var/lib/postgresql/data
 
   s3:
-    image: versity/versitygw:v1.8.0
+    image: versity/versitygw:v1.12.0
     command: [--health, /health, posix, /data]
     environment:
       ROOT_ACCESS_KEY_ID: hollowcast
@@ -119,7 +119,7 @@ services:
     volumes: ["bucket:/data/reference"]
 
   nats:
-    image: nats:2.12-alpine
+    image: nats:2.15-alpine
     command: [--jetstream, --store_dir, /data]
     volumes: ["nats:/data"]
 

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 root=$PWD
 examples=$root/examples/languages
 
-for need in "python3:Python 3.10" "go:Go 1.24" "javac:a JDK 17" "node:Node.js 20"; do
+for need in "python3:Python 3.15" "go:Go 1.27" "javac:a JDK 25" "node:Node.js 26"; do
     command -v "${need%%:*}" >/dev/null || { echo "${need%%:*} is missing: install ${need#*:} or newer" >&2 && exit 1; }
 done
 

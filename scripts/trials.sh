@@ -156,12 +156,12 @@ trial_chaos() {
 
 trial_chart-upgrade() {
     local programs
-    programs=$(realpath -m "$target/kube")
+    programs=$(realpath -m "$target/chart-upgrade")
     scripts/servers.sh helm
     [ -d "$programs" ] ||
-        micromamba create --yes --prefix "$programs" --channel conda-forge kubernetes-server kubernetes-client etcd kubernetes-helm=4
+        micromamba create --yes --prefix "$programs" --channel conda-forge kubernetes-server kubernetes-client etcd kubernetes-helm=3
     PATH=$programs/bin:$PATH unshare --map-root-user --net \
-        python3 -B helm/hollowcast/tests/upgrade.py "$(cat integration/last-release/commit)" "$(realpath "$servers/helm/helm")" helm
+        python3 -B helm/hollowcast/tests/upgrade.py "$(cat integration/last-release/commit)" helm "$(realpath "$servers/helm/helm")"
 }
 
 trial_kubernetes() {

@@ -22,7 +22,7 @@ check_commands() {
 check_go() {
     go -C "$manual/bindings/go" test -vet=off -run 'TestTheReadme|TestTheProducerInTheReference' .
     cd "$manual/generated/go"
-    printf 'module generated\ngo 1.24\nrequire hollowcast v0.0.0\nreplace hollowcast => ../../bindings/go\n' >go.mod
+    printf 'module generated\ngo 1.27\nrequire hollowcast v0.0.0\nreplace hollowcast => ../../bindings/go\n' >go.mod
     go build ./...
 }
 
@@ -32,7 +32,7 @@ check_java() {
     cd "$manual/bindings/java"
     find src/test -type f ! -name Fixture.java ! -name ReadmeIT.java -delete
     mvn -B -q integration-test
-    mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+    mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
         -f "$root/integration/corpus/accessors/jackson.xml" -DoutputDirectory="$PWD/lib" -DmarkersDirectory="$PWD/markers"
     find "$manual/generated/java" -name '*.java' -exec javac -proc:none -cp 'target/classes:lib/*' -d generated {} +
 }

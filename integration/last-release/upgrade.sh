@@ -29,7 +29,7 @@ upgrade_go() {
 
 upgrade_java() {
     local java=$cache/sources/bindings/java/src
-    javac -encoding utf8 -proc:none -d "$cache/classes" -sourcepath "$java/test/java" \
+    javac -proc:none -d "$cache/classes" -sourcepath "$java/test/java" \
         "$java"/main/java/hollowcast/*.java "$java/test/java/hollowcast/Corpus.java"
     corpus java -XX:TieredStopAtLevel=1 -cp "$cache/classes" hollowcast.Corpus
 }

@@ -87,17 +87,17 @@ provide() {
 
 check_tools() {
     need "$all" git Git
-    need "$compiled" cargo "Rust 1.90 or newer"
-    need "$compiled" python3 "Python 3.10 or newer"
+    need "$compiled" cargo "Rust 1.100 or newer"
+    need "$compiled" python3 "Python 3.15 or newer"
     [ -z "$crates" ] || need "$compiled" cc "a C compiler"
     [[ $crates != *-cli* && $crates != *-kv* ]] || need "archive java" c++ "a C++ compiler"
     [[ $crates != *-cli* && $crates != *-kv* ]] || need "archive java" perl "Perl, which builds OpenSSL"
     need python pip3 pip
     need python strip binutils
     [[ $platform != linux-* ]] || need "$compiled" readelf binutils
-    need node npm "Node.js 20 or newer"
-    need "java bridge" javac "a JDK 17 or newer"
-    need "java bridge" mvn Maven
+    need node npm "Node.js 26 or newer"
+    need "java bridge" javac "a JDK 25 or newer"
+    need "java bridge" mvn "Maven 3.10 or newer"
     need go zip zip
     stop_if_tools_are_missing
     git rev-parse --verify --quiet HEAD >/dev/null || fail "only files in Git are packed; run this in a clone"

@@ -84,7 +84,7 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 class Tag(BuildHookInterface):
     def initialize(self, version: str, build_data: dict[str, object]) -> None:
-        build_data.update(pure_python=False, tag="cp310-abi3-$(wheel_platform hollowcast/_native.abi3.so)")
+        build_data.update(pure_python=False, tag="cp315-abi3-$(wheel_platform hollowcast/_native.abi3.so)")
 END
     PYTHONPATH=$tools/hatchling python3 -B -m hatchling build --target wheel --directory "$dist" >/dev/null
 }
@@ -120,8 +120,8 @@ copy_project() {
 
 # deploy OPTION...: builds the copied project, and adds its jars and sources to the repository in target/dist/maven.
 deploy() {
-    mvn -B -q -Dmaven.test.skip "$@" package org.apache.maven.plugins:maven-source-plugin:3.3.1:jar-no-fork \
-        org.apache.maven.plugins:maven-deploy-plugin:3.1.4:deploy "-DaltDeploymentRepository=dist::file://$work/maven"
+    mvn -B -q -Dmaven.test.skip "$@" package org.apache.maven.plugins:maven-source-plugin:3.4.0:jar-no-fork \
+        org.apache.maven.plugins:maven-deploy-plugin:3.2.0:deploy "-DaltDeploymentRepository=dist::file://$work/maven"
     cp -R "$work/maven" "$dist"
 }
 

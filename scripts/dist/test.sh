@@ -126,7 +126,7 @@ test_node() {
     needs_only_the_system "node_modules/$NPM_NAME/hollowcast.node"
     hollowcast generate ts "$items" --out .
     sed "s#\"hollowcast#\"$NPM_NAME#" "$project/shop.mts" >shop.mts
-    "$modules/.bin/tsc" --strict --skipLibCheck --module node16 --target es2023 --lib es2023,esnext.disposable \
+    "$modules/.bin/tsc" --strict --skipLibCheck --module nodenext --target esnext --lib esnext \
         --typeRoots "$modules/@types" --types node shop.mts
     prints "Teapot function" node shop.mjs "$items"
 }
@@ -139,7 +139,7 @@ test_java() {
     hollowcast generate java "$items" --out src/main/java
     ln -s "$dist/maven" maven
     sed "s/GROUP/$MAVEN_GROUP/; s/VERSION/$VERSION/" "$project/pom.xml" >pom.xml
-    mvn -B -q "-Dmaven.repo.local=$PWD/local" org.apache.maven.plugins:maven-compiler-plugin:3.14.1:compile
+    mvn -B -q "-Dmaven.repo.local=$PWD/local" org.apache.maven.plugins:maven-compiler-plugin:3.16.0:compile
     cmp "local/$jar.jar" "maven/$jar.jar"
     contains META-INF/LICENSE jar --list --file "local/$jar.jar"
     prints Teapot java -cp "local/$jar.jar:target/classes" Shop "$items"
@@ -164,7 +164,7 @@ test_bridge() {
 
 test_go() {
     local -x GOPROXY=file://$dist/go GONOSUMDB=$GO_MODULE GONOPROXY=none GOMODCACHE=$PWD/.modules GOFLAGS=-modcacherw GOWORK=off
-    printf 'module shop\n\ngo 1.24\n' >go.mod
+    printf 'module shop\n\ngo 1.27\n' >go.mod
     if [ "$GO_MODULE" = hollowcast ]; then
         # Go asks no proxy for a path without a host.
         unzip -q "$(go_folder)/v$VERSION.zip" -d third_party
@@ -204,13 +204,13 @@ if is_foreign && { chosen python || chosen node; }; then
     fail "the wheel and the addon can only be tried on $platform; choose other packages, as with PACKAGES=\"archive java go\""
 fi
 
-need "archive python" python3 "Python 3.10 or newer"
+need "archive python" python3 "Python 3.15 or newer"
 [[ $platform != linux-* ]] || need "archive python node" readelf binutils
-need python pip3 "pip 22.3 or newer"
-need node npm "Node.js 20 or newer"
-need "java bridge" javac "a JDK 17 or newer"
-need java mvn Maven
-need go go "Go 1.24 or newer"
+need python pip3 pip
+need node npm "Node.js 26 or newer"
+need "java bridge" javac "a JDK 25 or newer"
+need java mvn "Maven 3.10 or newer"
+need go go "Go 1.27 or newer"
 need go unzip unzip
 stop_if_tools_are_missing
 if is_foreign; then scripts/servers.sh qemu; fi

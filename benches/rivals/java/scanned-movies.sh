@@ -11,6 +11,6 @@ hollow=$HOLLOWCAST_SERVERS/hollow/hollow.jar
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-javac -J-XX:TieredStopAtLevel=1 -encoding UTF-8 -sourcepath "$here" -cp "$hollow" -d "$folder/classes" \
+javac -J-XX:TieredStopAtLevel=1 -sourcepath "$here" -cp "$hollow" -d "$folder/classes" \
     "$root"/bindings/java/src/main/java/hollowcast/*.java "$here/ScannedMovies.java"
 java -cp "$folder/classes:$hollow" ScannedMovies "$folder" "${1:-1000000}"

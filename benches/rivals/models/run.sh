@@ -20,7 +20,7 @@ if [ "${1:-}" != java ]; then
     cp "$root"/bindings/python/hollowcast/*.py "$folder/hollowcast"
     ln -s "$(realpath "${HOLLOWCAST_EXTENSION:?must name the built extension}")" "$folder/hollowcast/_native.abi3.so"
 fi
-javac -J-XX:TieredStopAtLevel=1 -encoding UTF-8 -cp "$hollow" -d "$folder/classes" \
+javac -J-XX:TieredStopAtLevel=1 -cp "$hollow" -d "$folder/classes" \
     "$root"/bindings/java/src/main/java/hollowcast/*.java "$here"/*.java
 # With -Xbatch, a busy machine cannot delay the JIT compiler beyond the warm-up.
 java -Xbatch -XX:InitialRAMPercentage=10 -XX:MaxRAMPercentage=40 -XX:+AlwaysPreTouch -XX:+UseParallelGC \

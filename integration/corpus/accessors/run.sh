@@ -24,7 +24,7 @@ case $1 in
         hollowcast publish films "Item=$here/Film.jsonl" "Host=$here/Host.jsonl" --schema "$here/films.capnp" --allow-missing
         hollowcast generate go films --out code/shop --prefix Film
         cp "$here/accessors_test.go" .
-        printf 'module trial\ngo 1.24\nrequire hollowcast v0.0.0\nreplace hollowcast => "%s"\n' "$bindings/go" >go.mod
+        printf 'module trial\ngo 1.27\nrequire hollowcast v0.0.0\nreplace hollowcast => "%s"\n' "$bindings/go" >go.mod
         gofmt -d code ./*.go | (! grep .)
         go vet ./...
         printf 'version: "2"\nlinters: {exclusions: {generated: disable}}\n' >.golangci.yml
@@ -37,7 +37,7 @@ case $1 in
         hollowcast publish films "Item=$here/Film.jsonl" "Host=$here/Host.jsonl" --schema "$here/films.capnp" --allow-missing
         hollowcast generate java films --out code --package com.example.shop --prefix Film
         "$HOLLOWCAST_PROGRAM" export shop --version 2 --type Item >exported
-        mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -f "$here/jackson.xml" \
+        mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -f "$here/jackson.xml" \
             -DoutputDirectory="$work/lib" -DmarkersDirectory="$work/markers"
         libraries="$bindings/java/target/classes:lib/*"
         javac -Xlint:all -Xdoclint:all,-missing -Werror -encoding ascii -cp "$libraries" -d classes \
@@ -53,8 +53,8 @@ case $1 in
         mkdir node_modules && ln -s "$bindings/node" node_modules/hollowcast
         modules=$tools/eslint/node_modules
         NODE_PATH=$modules "$modules/.bin/eslint" --config "$bindings/node/eslint.config.js" code accessors.mts
-        "$modules/.bin/tsc" --strict --noUnusedLocals --skipLibCheck --module node16 --target es2023 \
-            --lib es2023,esnext.disposable --typeRoots "$modules/@types" --types node accessors.mts
+        "$modules/.bin/tsc" --strict --noUnusedLocals --skipLibCheck --module nodenext --target esnext \
+            --lib esnext --typeRoots "$modules/@types" --types node accessors.mts
         node accessors.mjs
         ;;
     *) echo "usage: run.sh go|java|ts" >&2 && exit 2 ;;

@@ -16,7 +16,7 @@ for language in "${@:3}"; do
         go) CGO_ENABLED=0 go -C "$here" build -buildvcs=false -o "$out/go" . ;;
         node) launcher env HOLLOWCAST_ADDON="$built/libhollowcast_node.$suffix" node "$here/probe.js" ;;
         java)
-            javac -J-XX:TieredStopAtLevel=1 -encoding utf8 -Xlint:all -Werror -d "$out/classes" \
+            javac -J-XX:TieredStopAtLevel=1 -Xlint:all -Werror -d "$out/classes" \
                 "$bindings"/java/src/main/java/hollowcast/*.java "$here/Probe.java"
             launcher java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$out/classes" Probe
             ;;

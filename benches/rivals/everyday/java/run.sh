@@ -16,7 +16,7 @@ hollow=$HOLLOWCAST_SERVERS/hollow/hollow.jar
 classes=$build/classes
 sources=("$root"/bindings/java/src/main/java/hollowcast/*.java "$root/benches/rivals/java/HollowModel.java" "$here"/*.java)
 if [ ! -e "$classes/Everyday.class" ] || [ -n "$(find "${sources[@]}" -newer "$classes/Everyday.class")" ]; then
-    javac -J-XX:TieredStopAtLevel=1 -Xlint:all -encoding UTF-8 -cp "$hollow" -d "$classes" "${sources[@]}" >&2
+    javac -J-XX:TieredStopAtLevel=1 -Xlint:all -cp "$hollow" -d "$classes" "${sources[@]}" >&2
 fi
 
 # With -Xbatch, a busy machine cannot delay the JIT compiler beyond the warm-up.

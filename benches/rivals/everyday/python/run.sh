@@ -18,7 +18,7 @@ for folder in "$@"; do
     program=everyday.py
     if [ "$(basename "$folder")" = vectors ]; then
         program=vectors.py
-        [ -d "$packages/numpy" ] || python3 -m pip install --quiet --target "$packages" numpy==2.4.6 >&2
+        [ -d "$packages/numpy" ] || python3 -m pip install --quiet --target "$packages" numpy==2.6.0 >&2
     fi
     PYTHONPATH=$packages python3 -B "$here/$program" "$build" "$folder"
 done

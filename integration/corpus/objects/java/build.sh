@@ -4,7 +4,7 @@ set -euo pipefail
 here=$(dirname "$0")
 mkdir -p "$1"
 out=$(realpath "$1")
-javac -J-XX:TieredStopAtLevel=1 -encoding utf8 -Xlint:all -Werror -d "$out/classes" \
+javac -J-XX:TieredStopAtLevel=1 -Xlint:all -Werror -d "$out/classes" \
     "$here"/../../../../bindings/java/src/main/java/hollowcast/*.java "$here/Samples.java"
 printf '#!/usr/bin/env bash\nexec %q -XX:TieredStopAtLevel=1 -cp %q Samples "$@"\n' "$(command -v java)" "$out/classes" >"$out/java"
 chmod +x "$out/java"
