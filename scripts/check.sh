@@ -205,8 +205,7 @@ suite_docs() {
 
 suite_platforms() {
     if is_short; then return; fi
-    needs rust zig || return
-    step "type check with the oldest Rust" scripts/dist/cross.sh check x86_64-unknown-linux-gnu --keep-going --workspace --all-targets --features programs
+    needs zig || return
     step "type check for macOS" scripts/dist/cross.sh check aarch64-apple-darwin --keep-going --workspace --all-targets --features programs
 }
 

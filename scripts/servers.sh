@@ -183,12 +183,6 @@ postgres_install() {
     micromamba create --yes --prefix "$prefix" --channel conda-forge "$2" && ln -s "$prefix/bin" "$3/bin"
 }
 
-# rust_install RELEASE FOLDER: without its dependencies, which would bring a second C compiler.
-rust_install() {
-    micromamba create --yes --no-deps --prefix "$2/conda" --channel conda-forge \
-        rust{,-src,-std-{x86_64,aarch64}-unknown-linux-gnu,-std-aarch64-apple-darwin}="$1" && ln -s conda/bin "$2"
-}
-
 checker_install() {
     GOBIN=$1 go -C integration/kv/checker install -buildvcs=false .
 }
@@ -251,11 +245,7 @@ fi
 if [[ "$wanted" = *" node-tools "* ]]; then from_npm node-tools npm "install Node.js 26 or newer" & installs+=($!); fi
 # Only `make dist` needs it.
 if [[ "$wanted" = *" hatchling "* ]]; then install hatchling "hatchling==1.33.0 $(python3 -V 2>&1)" pip3 "install Python 3.15 or newer, and pip" pip_install hatchling==1.33.0 & installs+=($!); fi
-# Only scripts/dist/cross.sh needs them. Rust has the oldest release that Cargo.toml allows.
-if [[ "$wanted" = *" rust "* ]]; then
-    oldest=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-    install rust "$oldest" micromamba "install micromamba" rust_install "$oldest" & installs+=($!)
-fi
+# Only scripts/dist/cross.sh needs them.
 if [[ "$wanted" = *" zig "* ]]; then
     zig="ziglang==0.17.1 cargo-zigbuild==0.25.1"
     install zig "$zig" pip3 "install Python 3.15 or newer, and pip" pip_install "$zig" & installs+=($!)

@@ -40,7 +40,9 @@ jobs:
       - uses: ./.github/actions/tools
       # With a target, missing tools are an error.
       - if: runner.os == 'Linux'
-        run: echo "TARGET=linux-$(uname -m)" >>"$GITHUB_ENV"
+        run: |
+          echo "TARGET=linux-$(uname -m)" >>"$GITHUB_ENV"
+          rustup target add "$(uname -m)-unknown-linux-musl"
       - if: runner.os == 'Linux'
         uses: mamba-org/setup-micromamba@v3
       # A tag can read only the cache that a manual run on main has saved.

@@ -41,6 +41,8 @@ jobs:
         with: { fetch-depth: 0, persist-credentials: false }
       - run: .github/disk.sh start
       - uses: ./.github/actions/tests
+      - if: matrix.suite == 'platforms'
+        run: rustup target add aarch64-apple-darwin
       - uses: Swatinem/rust-cache@v2
         with:
           shared-key: ${{ env.BUILD }}

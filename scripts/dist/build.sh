@@ -48,10 +48,10 @@ choose_target() {
     if [ -z "$TARGET" ] && [[ $host =~ ^linux-(x86_64|aarch64)$ ]] && has_compiled_code; then
         if [ -n "${HOLLOWCAST_PROGRAM:-}${HOLLOWCAST_KV_PROGRAM:-}${HOLLOWCAST_EXTENSION:-}${HOLLOWCAST_ADDON:-}" ]; then
             fallback="you have named built files, but no TARGET"
-        elif scripts/servers.sh rust zig; then
+        elif has_rust_target "${host#*-}-unknown-linux-musl" && scripts/servers.sh zig; then
             TARGET=$host
         else
-            fallback="the tools for static programs could not be installed with micromamba and pip"
+            fallback="Zig or Rust's target for static programs is missing"
         fi
     fi
     [ "${TARGET:=native}" != native ] || return 0
@@ -103,7 +103,10 @@ check_tools() {
     git rev-parse --verify --quiet HEAD >/dev/null || fail "only files in Git are packed; run this in a clone"
     scripts/version.sh --check
     if [ "$TARGET" != native ] && has_compiled_code; then
-        scripts/servers.sh zig ${crates:+rust} || fail "TARGET=$TARGET needs these tools; TARGET=native builds for this machine without them"
+        local remedy="TARGET=$TARGET needs it; TARGET=native builds for this machine without it"
+        [[ $crates != *-cli* && $crates != *-kv* ]] || has_rust_target "$program_triple" || fail "$remedy"
+        [[ $crates != *-python* && $crates != *-node* ]] || has_rust_target "$library_triple" || fail "$remedy"
+        scripts/servers.sh zig || fail "$remedy"
     fi
     if is_foreign && chosen archive; then scripts/servers.sh qemu; fi
     if chosen python; then scripts/servers.sh hatchling; fi

@@ -33,6 +33,13 @@ stop_if_tools_are_missing() {
     [ -z "$missing" ] || fail "these tools are missing, and PACKAGES=\"…\" can leave packages out:$missing"
 }
 
+# has_rust_target TRIPLE: says how to install the standard library for this system, if Rust lacks it.
+has_rust_target() {
+    if [ -d "$(rustc --print target-libdir --target "$1")" ]; then return 0; fi
+    echo "Rust lacks the target $1; run 'rustup target add $1'" >&2
+    return 1
+}
+
 sha256() {
     if command -v shasum >/dev/null; then shasum -a 256 "$@"; else sha256sum "$@"; fi
 }
@@ -70,7 +77,7 @@ root=$PWD
 target=$(absolute "${CARGO_TARGET_DIR:-target}")
 tools=$(absolute "${HOLLOWCAST_SERVERS:-target/servers}")
 dist=$target/dist
-# Two releases of Rust would overwrite each other's files.
+# Builds with Zig have other flags, and would overwrite the files of native ones.
 cross=$target/cross
 host=$(uname -s | tr '[:upper:]' '[:lower:]' | sed s/darwin/macos/)-$(uname -m)
 # The platform of the packages, which TARGET can change.

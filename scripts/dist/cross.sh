@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# cross.sh build|check TRIPLE ARGUMENT...: runs Cargo for another system, with the oldest supported Rust, and with Zig as
-# C compiler and linker. It installs both. A triple for glibc may end in a release, as x86_64-unknown-linux-gnu.2.28 does.
+# cross.sh build|check TRIPLE ARGUMENT...: runs Cargo for another system, with Zig as C compiler and linker.
+# It installs Zig. A triple for glibc may end in a release, as x86_64-unknown-linux-gnu.2.28 does.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=scripts/dist/common.sh
@@ -8,8 +8,9 @@ cd "$(dirname "$0")/../.."
 command=${1/build/zigbuild} triple=$2
 shift 2
 
-scripts/servers.sh rust zig
-export PATH=$tools/rust/bin:$tools/zig/bin:$tools/zig/ziglang:$PATH PYTHONPATH=$tools/zig
+has_rust_target "${triple%%.*}"
+scripts/servers.sh zig
+export PATH=$tools/zig/bin:$tools/zig/ziglang:$PATH PYTHONPATH=$tools/zig
 # Otherwise, each run of the compiler would start Python first.
 export CARGO_ZIGBUILD_ZIG_PATH=$tools/zig/ziglang/zig CARGO_ZIGBUILD_PYTHON_PATH=false
 export CARGO_TARGET_DIR=$cross CARGO_ZIGBUILD_CACHE_DIR=$cross/zig ZIG_GLOBAL_CACHE_DIR=$cross/zig ZIG_LOCAL_CACHE_DIR=$cross/zig
@@ -18,10 +19,8 @@ export RUSTFLAGS="-C strip=symbols ${RUSTFLAGS:-}"
 export CFLAGS="-fomit-frame-pointer ${CFLAGS:-}"
 
 if [[ $triple == *-musl ]]; then
-    # conda-forge has no standard library for musl, so Cargo builds it. Zig brings the C library.
-    export RUSTC_BOOTSTRAP=1
+    # Zig brings the C library.
     RUSTFLAGS+=" -C link-self-contained=no"
-    set -- -Zbuild-std "$@"
     # The configure script of librdkafka ignores Cargo's target, and would take this machine's compiler and libraries.
     export CC="zig cc -target ${triple/-unknown/} -fno-sanitize=all" HOST_CC=cc PKG_CONFIG_LIBDIR=/nonexistent
 fi
