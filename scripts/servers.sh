@@ -243,6 +243,14 @@ if [[ "$wanted" = *" protobuf "* ]]; then
 fi
 # Only the suite `frameworks` needs them.
 if [[ "$wanted" = *" node-tools "* ]]; then from_npm node-tools npm "install Node.js 26 or newer" & installs+=($!); fi
+if [[ "$wanted" = *" frameworks "* ]]; then
+    install frameworks "$(python3 -V 2>&1 | cat - integration/frameworks/requirements.txt | cksum)" pip3 \
+        "install Python 3.15 or newer, and pip" pip_install "-r integration/frameworks/requirements.txt" & installs+=($!)
+fi
+if [[ "$wanted" = *" uwsgi "* ]]; then
+    install uwsgi "uwsgi==2.0.31 $(python3 -V 2>&1)" "pip3 cc" "install Python 3.15 with libpython, pip and a C compiler" \
+        pip_install uwsgi==2.0.31 & installs+=($!)
+fi
 # Only `make dist` needs it.
 if [[ "$wanted" = *" hatchling "* ]]; then install hatchling "hatchling==1.33.0 $(python3 -V 2>&1)" pip3 "install Python 3.15 or newer, and pip" pip_install hatchling==1.33.0 & installs+=($!); fi
 # Only scripts/dist/cross.sh needs them.
