@@ -4,11 +4,9 @@ import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
 ROOT = Path(__file__).resolve().parents[2]
 BEGUN = time.monotonic()
-T = TypeVar("T")
 
 
 class TrialError(Exception):
@@ -37,7 +35,7 @@ def expect(holds: object, claim: str, found: object = "") -> None:
     say(f"ok: {claim}")
 
 
-def until(claim: str, condition: Callable[[], T | None], seconds: int = 240) -> T:
+def until[T](claim: str, condition: Callable[[], T | None], seconds: int = 240) -> T:
     """Returns the first true result of a condition, whose commands may fail until then."""
     end = time.monotonic() + seconds
     while True:

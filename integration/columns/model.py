@@ -12,7 +12,7 @@ class Column:
     name: str
     type: str
     is_nullable: bool = False
-    members: tuple["Column", ...] = ()
+    members: tuple[Column, ...] = ()
 
 
 ID, TITLE, PRICE = Column("id", "Int64"), Column("title", "Text"), Column("price", "Int64")
@@ -124,16 +124,16 @@ class Version:
     def fits(self, program: str) -> bool:
         return PROGRAMS[program].items() <= self.fields.items()
 
-    def after(self, columns: tuple[Column, ...], records: list[Record]) -> "Version":
+    def after(self, columns: tuple[Column, ...], records: list[Record]) -> Version:
         """The schema keeps each field that it ever had. Only a wider type replaces a stored one."""
         own = fields_of(columns)
         wider = {field: type for field, type in own.items() if type == "Float64"}
         return Version(own | self.fields | wider, frozenset(own), records)
 
-    def breaks(self, older: "Version") -> bool:
+    def breaks(self, older: Version) -> bool:
         return not older.fields.items() <= self.fields.items()
 
-    def rolled_back_to(self, older: "Version") -> "Version":
+    def rolled_back_to(self, older: Version) -> Version:
         return older if self.breaks(older) else replace(older, fields=self.fields)
 
 

@@ -24,7 +24,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from model import GENERATED, declaration
 
@@ -34,11 +34,10 @@ SERVERS = Path(os.environ.get("HOLLOWCAST_SERVERS", HERE.parents[1] / "target/se
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 DEADLINE_SECONDS = 180
 
-T = TypeVar("T")
 Answer = dict[str, Any]
 
 
-def poll(attempt: Callable[[], T], is_final: Callable[[T], bool], seconds: float = DEADLINE_SECONDS) -> T:
+def poll[T](attempt: Callable[[], T], is_final: Callable[[T], bool], seconds: float = DEADLINE_SECONDS) -> T:
     """Returns the first final result, or the last one before the deadline."""
     deadline, pause = time.monotonic() + seconds, 0.005
     while not is_final(result := attempt()) and time.monotonic() < deadline:

@@ -22,10 +22,10 @@ class Field:
     """A value, or with the shape `group`, `union` or `optional` a group of fields."""
 
     name: str
-    shape: "str | Struct"
+    shape: str | Struct
     depth: int = 0
     """The number of lists around the shape."""
-    members: "list[Field]" = field(default_factory=list)
+    members: list[Field] = field(default_factory=list)
     suffix: str = ""
     """A default or an annotation."""
 

@@ -10,11 +10,10 @@ import time
 import uuid
 from collections.abc import Callable
 from pathlib import Path
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from broker import celery_in
 
-T = TypeVar("T")
 DEADLINE_SECONDS = 90
 
 
@@ -23,7 +22,7 @@ class Answer(NamedTuple):
     process: int
 
 
-def wait_for(what: str, attempt: Callable[[], T | None]) -> T:
+def wait_for[T](what: str, attempt: Callable[[], T | None]) -> T:
     deadline = time.monotonic() + DEADLINE_SECONDS
     while not (result := attempt()):
         assert time.monotonic() < deadline, f"waited in vain for {what}"

@@ -29,7 +29,7 @@ class Identity:
         self.kind, self.pair = kind, nkeys.from_seed(nkeys.encode_seed(secrets.token_bytes(32), prefix))
         self.name: str = self.pair.public_key.decode()
 
-    def issue(self, subject: "Identity", **claims: object) -> str:
+    def issue(self, subject: Identity, **claims: object) -> str:
         """Returns a JWT."""
 
         def encode(data: bytes) -> bytes:

@@ -14,7 +14,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 from urllib.request import ProxyHandler, build_opener
 
 HERE = Path(__file__).resolve().parent
@@ -22,10 +22,8 @@ BINDINGS = HERE.parents[1] / "bindings"
 DEADLINE_SECONDS = 60
 ITEMS = 100
 
-T = TypeVar("T")
 
-
-def eventually(what: str, find: Callable[[], T | None]) -> T:
+def eventually[T](what: str, find: Callable[[], T | None]) -> T:
     deadline = time.monotonic() + DEADLINE_SECONDS
     while not (found := find()):
         assert time.monotonic() < deadline, f"timed out waiting for {what}"

@@ -2,15 +2,15 @@
 
 import os
 from collections.abc import Iterable, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from . import _forks
 from ._errors import InvalidError
 from ._log import logger
 
-Path: TypeAlias = str | os.PathLike[str]
-Names: TypeAlias = str | Iterable[str]
-StateOptions: TypeAlias = Mapping[str, str | int] | None
+type Path = str | os.PathLike[str]
+type Names = str | Iterable[str]
+type StateOptions = Mapping[str, str | int] | None
 
 
 def names(given: Names) -> list[str]:

@@ -1,7 +1,5 @@
 """Waits for the versions of a consumer, in a thread, a greenlet or a task of `asyncio`."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import time
@@ -81,7 +79,6 @@ async def _readable(alarm: socket.socket, seconds: float) -> None:
     # The import is slow, and many programs never need it.
     import asyncio
 
-    # Before Python 3.12, `asyncio.wait_for` can lose a cancellation.
     loop, is_over = asyncio.get_running_loop(), asyncio.Event()
     timer = loop.call_later(seconds, is_over.set)
     loop.add_reader(alarm.fileno(), is_over.set)

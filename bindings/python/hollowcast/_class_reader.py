@@ -3,7 +3,7 @@
 import functools
 import inspect
 from collections.abc import Callable, Iterable, Sized
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from . import _arrays, _native, _scalars, _validated
 from ._classes import CACHED_CLASSES, Hint, Member, MemberPath, Misfit, member_paths, members_of
@@ -13,7 +13,6 @@ from ._scalars import Convert, same
 from ._stored import Schema, Stored, Struct
 from ._values import enum_text
 
-T = TypeVar("T")
 _CACHED_VERSIONS = 8
 
 
@@ -66,7 +65,7 @@ class NeedsVersion(Exception):
     selection_for: Callable[[_native.State], _native.Selection]
 
 
-def read_selected(
+def read_selected[T](
     read: Callable[[_native.State, str, Any, _native.Selection | None], T],
     state: _native.State,
     name: str,

@@ -33,7 +33,7 @@ class _Field:
     label: _Label
     collection: str = ""
     is_optional: bool = False
-    group: "dict[str, _Field] | None" = None
+    group: dict[str, _Field] | None = None
 
 
 def word(name: str) -> str:

@@ -12,7 +12,7 @@ from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, Flag
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
-from typing import Any, TypeAlias
+from typing import Any
 from uuid import UUID
 
 from . import _arrays
@@ -21,7 +21,7 @@ from ._errors import InvalidError
 CACHED_CLASSES = 256
 
 # The way from a record to a field of a class. Each step has the names that its field reads.
-MemberPath: TypeAlias = list[tuple[str, ...]]
+type MemberPath = list[tuple[str, ...]]
 
 _SCALARS: dict[object, str] = {
     bool: "bool",
@@ -84,7 +84,7 @@ class Hint:
 
     kind: str
     type: Any
-    inner: tuple["Hint", ...] = ()
+    inner: tuple[Hint, ...] = ()
     is_optional: bool = False
     literals: tuple[object, ...] = ()
     is_validated: bool = False
@@ -137,8 +137,7 @@ class Misfit(ValueError):
 
 
 def is_record_class(candidate: object) -> bool:
-    is_class = isinstance(candidate, type) and typing.get_origin(candidate) is None
-    return is_class and (dataclasses.is_dataclass(candidate) or _is_model(candidate))
+    return isinstance(candidate, type) and (dataclasses.is_dataclass(candidate) or _is_model(candidate))
 
 
 def _is_model(cls: Any) -> bool:
@@ -232,7 +231,7 @@ def _marks(annotation: Any) -> list[Any]:
     if origin is typing.Annotated:
         own = [mark for each in arguments[1:] for mark in getattr(each, "metadata", None) or [each]]
         return own + _marks(arguments[0])
-    if origin in (typing.Union, types.UnionType):
+    if origin is typing.Union:
         others = [each for each in arguments if each is not types.NoneType]
         return _marks(others[0]) if len(others) == 1 else []
     return _marks(annotation.__value__) if type(annotation).__name__ == "TypeAliasType" else []
@@ -292,7 +291,7 @@ class _Hints:
 
     def _converted(self, annotation: Any) -> Hint | None:
         origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
-        if origin in (typing.Union, types.UnionType):
+        if origin is typing.Union:
             hints = [self._of(each) for each in arguments if each is not types.NoneType]
             if len(hints) == 1:
                 return dataclasses.replace(hints[0], is_optional=True)
@@ -368,7 +367,7 @@ class _Hints:
 
     def _takes_none(self, annotation: Any) -> bool:
         annotation = _unwrapped(annotation, self.place)
-        if typing.get_origin(annotation) in (typing.Union, types.UnionType, typing.Literal):
+        if typing.get_origin(annotation) in (typing.Union, typing.Literal):
             return any(self._takes_none(each) for each in typing.get_args(annotation))
         is_json = getattr(annotation, "__name__", "") == "JsonValue"
         return (

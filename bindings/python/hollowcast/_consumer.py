@@ -1,7 +1,5 @@
 """Follows a dataset."""
 
-from __future__ import annotations
-
 import math
 import threading
 import warnings
@@ -9,7 +7,7 @@ import weakref
 from collections.abc import Iterable, Mapping
 from datetime import datetime
 from numbers import Integral, Real
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal, Self
 
 from . import _ending, _forks, _native, _process, _servers, _threads
 from ._acceptance import Accept, Acceptance, Derive, Require
@@ -20,9 +18,6 @@ from ._index import IndexDefinition, definition_of
 from ._state import State, Tables
 from ._status import Status
 from ._table import GivenKey
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 
 def open(

@@ -3,12 +3,12 @@
 import operator
 from collections.abc import Iterable
 from enum import Enum, Flag
-from typing import Any, TypeAlias
+from typing import Any
 
 from ._table import GivenKey
 from ._values import Address, enum_text, exact, spelled
 
-Keys: TypeAlias = GivenKey | Iterable[GivenKey]
+type Keys = GivenKey | Iterable[GivenKey]
 
 
 def cells_of(keys: Any) -> list[list[str]]:

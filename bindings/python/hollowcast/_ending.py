@@ -47,8 +47,8 @@ def note_crash() -> None:
 def end(in_order: Callable[[_native.Consumer], None]) -> None:
     """Passes each consumer to `in_order`, unless the process has crashed or an exception ends it."""
     _forks.notice()
-    # A child of `multiprocessing` gets here while its exception is being handled, and may come again after that.
-    uncaught = sys.exc_info()[1] or getattr(sys, "last_value", None)
+    # A worker of Celery gets here while its exception is being handled, and may come again after that.
+    uncaught = sys.exception() or getattr(sys, "last_exc", None)
     # The prompt and uWSGI print an exception and go on.
     survives_exceptions = hasattr(sys, "ps1") or is_uwsgi()
     if _has_died or (isinstance(uncaught, Exception) and not survives_exceptions):

@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Iterable, Iterator
 from itertools import count, islice, repeat
-from typing import Any, ClassVar, Protocol, TypeAlias
+from typing import Any, ClassVar, Protocol
 
 from ._pandas import from_pandas
 from ._table import Record
@@ -24,7 +24,7 @@ class PydanticModel(Protocol):
     def model_dump(self) -> dict[str, Any]: ...
 
 
-Frame: TypeAlias = ArrowStream | Iterable[Record] | Iterable[Dataclass | PydanticModel]
+type Frame = ArrowStream | Iterable[Record] | Iterable[Dataclass | PydanticModel]
 
 
 def rows_of(frame: Any, typed: TypedValues) -> object:
@@ -33,7 +33,7 @@ def rows_of(frame: Any, typed: TypedValues) -> object:
         frame = from_pandas(frame)
         try:
             return _stream_or_lines(frame, typed)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             # Looking for addresses is slow, so only a frame that Arrow refuses pays for it.
             _spell_addresses(frame, typed)
     if (polars := sys.modules.get("polars")) and isinstance(frame, polars.DataFrame):

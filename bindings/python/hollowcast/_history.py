@@ -3,7 +3,7 @@
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from . import _native
@@ -49,7 +49,7 @@ def versions(
     """
     listed = json.loads(_native.versions(location(url, storage_options, None, trust=trust)))
     for version in listed:
-        version["time"] = datetime.fromtimestamp(version["time"] / 1000, timezone.utc)
+        version["time"] = datetime.fromtimestamp(version["time"] / 1000, UTC)
     return [Version(**version) for version in listed]
 
 

@@ -3,16 +3,16 @@
 import builtins
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, Generic, Literal, TypeAlias, overload
+from typing import Any, Literal, overload
 
 from . import _native
 from ._arguments import Names, names
 from ._class_reader import NeedsVersion
 from ._errors import InvalidError
-from ._table import GivenField, R, T, selection_of
+from ._table import GivenField, Record, selection_of
 
-_Value: TypeAlias = GivenField | float | None
-IndexKey: TypeAlias = _Value | tuple[_Value, ...]
+type _Value = GivenField | float | None
+type IndexKey = _Value | tuple[_Value, ...]
 
 
 @dataclass(frozen=True)
@@ -55,7 +55,7 @@ def definition_of(index: str | IndexDefinition) -> IndexDefinition:
     return IndexDefinition(index, type_name, field, "sorted")
 
 
-class Index(Generic[R]):
+class Index[R = Record]:
     """An index of `open`. That of a `Consumer` follows the dataset, and that of a `State` stays at its version.
 
     A key is a value, or a tuple with one for each field; `None` finds null. Values are given as for the keys of a
@@ -73,10 +73,10 @@ class Index(Generic[R]):
         return f"<hollowcast.Index {self.name} on {self.type}>"
 
     @overload
-    def select(self, fields: builtins.type[T]) -> "Index[T]": ...
+    def select[T](self, fields: builtins.type[T]) -> Index[T]: ...
     @overload
-    def select(self, fields: Names, *more: str) -> "Index": ...
-    def select(self, fields: Names | builtins.type, *more: str) -> "Index[Any]":
+    def select(self, fields: Names, *more: str) -> Index: ...
+    def select(self, fields: Names | builtins.type, *more: str) -> Index[Any]:
         """Returns this index with records that have only these top-level fields; see `Table.select`."""
         selected = Index(self.name, self._read)
         selected._selection = selection_of(self._read(), self.type, fields, more)

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import groupby
 from operator import itemgetter
-from typing import Any, TypeAlias
+from typing import Any
 
 from . import _native
 from ._errors import ConflictError, CorruptError, InvalidError, UntrustedError
 
-Batches: TypeAlias = Iterable[Any]
+type Batches = Iterable[Any]
 
 # Each row has records or a receipt, or else a refusal: a pickled exception.
 SHUFFLED_COLUMNS = "task int, records binary, refusal binary"

@@ -1,8 +1,6 @@
 from collections.abc import Callable, Sequence
 from datetime import datetime
-from typing import Any, Literal, final
-
-from typing_extensions import Self
+from typing import Any, Literal, Self, final
 
 from ._class_reader import ClassPlan
 from ._references import Step

@@ -2,13 +2,12 @@
 
 import sys
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     import pandas
     import pyarrow
 
-T = TypeVar("T")
 
 # The types of pandas that can hold null, by those of Arrow.
 _NULLABLE = {"bool": "boolean"} | {
@@ -32,7 +31,7 @@ class _Dict(dict[str, Any]):
 _TYPED: dict[type, Any] = {str: _Text, list: _List, dict: _Dict}
 
 
-def to_pandas(table: "pyarrow.Table") -> "pandas.DataFrame":
+def to_pandas(table: pyarrow.Table) -> pandas.DataFrame:
     import pandas
 
     own = {}
@@ -59,14 +58,14 @@ def to_pandas(table: "pyarrow.Table") -> "pandas.DataFrame":
     return frame
 
 
-def _typed(value: Any, kind: "pyarrow.DataType") -> Any:
+def _typed(value: Any, kind: pyarrow.DataType) -> Any:
     if value is not None:
         value = _TYPED[type(value)](value)
         value.kind = kind
     return value
 
 
-def _would_change(values: "pyarrow.Array", is_nested: bool = False) -> bool:
+def _would_change(values: pyarrow.Array, is_nested: bool = False) -> bool:
     """Tells whether the usual conversion to pandas and back would fail, or change the values or their type."""
     from pyarrow import compute, types
 
@@ -84,7 +83,7 @@ def _would_change(values: "pyarrow.Array", is_nested: bool = False) -> bool:
     return str(kind).startswith(("map", "time32", "time64[ns]", "extension<arrow.json"))
 
 
-def _storage(kind: "pyarrow.DataType") -> "pyarrow.DataType":
+def _storage(kind: pyarrow.DataType) -> pyarrow.DataType:
     """Removes the extension types, whose values pyarrow cannot build within others."""
     import pyarrow
 
@@ -122,7 +121,7 @@ def key_in_column(value: Any) -> Any:
     return int(value) if isinstance(value, float) and value.is_integer() and abs(value) < 2**53 else value
 
 
-class HiddenFromPandas(Generic[T]):
+class HiddenFromPandas[T]:
     """Hides the method `keys` from the test of pandas for dicts, so that `map` calls the table for each key.
 
     Otherwise pandas would copy all keys and then all records, perhaps from two versions.

@@ -11,7 +11,7 @@ import warnings
 from . import _ending, _forks, _log, _native, _servers, _threads
 
 _has_hooks = False
-_watcher: "_Watcher | None" = None
+_watcher: _Watcher | None = None
 
 
 def install_hooks() -> None:

@@ -5,7 +5,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple
 
 from . import _native
 from ._arguments import Names, Path, StateOptions, location, names
@@ -16,7 +16,7 @@ from ._notes import warning_of_notes
 from ._objects import Objects
 from ._values import TypedValues
 
-Limit: TypeAlias = int | str | Mapping[str, int | str] | None
+type Limit = int | str | Mapping[str, int | str] | None
 
 
 class Counts(NamedTuple):

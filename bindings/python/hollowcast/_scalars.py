@@ -5,18 +5,17 @@ import functools
 import ipaddress
 import json
 import math
-import re
 from collections.abc import Callable
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from numbers import Integral, Real
-from typing import Any, TypeAlias
+from typing import Any
 from uuid import UUID
 
 from ._classes import Hint
 from ._stored import Stored
 
-Convert: TypeAlias = Callable[[Any], Any]
+type Convert = Callable[[Any], Any]
 
 BREAK_ADVICE = "pass accept_break=True to change the type of the field"
 
@@ -32,7 +31,6 @@ _NEW_FIELDS = {
     **{kind: Stored("Text", kind) for kind in ("date", "decimal", "uuid", "ip", "network", "json")},
 }
 _NANOSECONDS = {"s": 10**9, "ms": 10**6, "us": 10**3, "ns": 1}
-_FRACTION = re.compile(r"\.\d+")
 
 
 def same(value: Any) -> Any:
@@ -76,10 +74,10 @@ def reader(hint: Hint, stored: Stored) -> Convert | None:
             limits = {"infinity": date.max, "-infinity": date.min}
             return lambda text: limits.get(text) or date.fromisoformat(text)
         case "timestamp":
-            zone = timezone.utc if len(stored.arguments) > 1 else None
+            zone = UTC if len(stored.arguments) > 1 else None
             return functools.partial(_read_timestamp, zone)
         case "time":
-            return lambda text: time.fromisoformat(_in_microseconds(text))
+            return time.fromisoformat
         case "uuid":
             return UUID
         case "ip" | "network":
@@ -114,7 +112,7 @@ def text_reader(hint: Hint, stored: Stored) -> Convert | None:
 def _read_plain_timestamp(text: str) -> datetime:
     """A time with an offset is returned in UTC, as from a field with the logical type."""
     value = _read_timestamp(None, text)
-    return value.astimezone(timezone.utc) if value.tzinfo else value
+    return value.astimezone(UTC) if value.tzinfo else value
 
 
 def _read_plain_decimal(text: str) -> Decimal:
@@ -127,12 +125,7 @@ def _read_plain_decimal(text: str) -> Decimal:
 def _read_timestamp(zone: timezone | None, text: str) -> datetime:
     if text.endswith("infinity"):
         return (datetime.min if text[0] == "-" else datetime.max).replace(tzinfo=zone)
-    return datetime.fromisoformat(_in_microseconds(text).replace("Z", "+00:00"))
-
-
-def _in_microseconds(text: str) -> str:
-    """Python 3.10 reads only fractions of three or six digits."""
-    return _FRACTION.sub(lambda fraction: fraction[0].ljust(7, "0")[:7], text)
+    return datetime.fromisoformat(text)
 
 
 def checked(expected: Any, value: Any) -> Any:

@@ -102,7 +102,7 @@ def _add_gunicorn_hook(setting_class: Any, hook: Callable[..., None]) -> None:
     setting_class.get = lambda setting: functools.partial(call_both, setting)
 
 
-def watch_uvicorn() -> "weakref.ref[Any] | None":
+def watch_uvicorn() -> weakref.ref[Any] | None:
     """After its shutdown, uvicorn drops its handler and raises SIGTERM again. The callback runs in between."""
     handler = signal.getsignal(signal.SIGTERM)
     caught = getattr(getattr(handler, "__self__", None), "_captured_signals", None)

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple, overload
 from . import _native
 from ._index import Index
 from ._search import Search
-from ._table import GivenKey, Key, T, Table, describe_size
+from ._table import GivenKey, Key, Table, describe_size
 
 
 class Tables(ABC):
@@ -50,7 +50,7 @@ class Tables(ABC):
     @overload
     def __getitem__(self, name: str) -> Table: ...
     @overload
-    def __getitem__(self, name: type[T]) -> Table[T]: ...
+    def __getitem__[T](self, name: type[T]) -> Table[T]: ...
     def __getitem__(self, name: str | type) -> Table[Any]:
         """A dataclass or a pydantic model stands for the type of its name, whose records become its objects."""
         if isinstance(name, type):
@@ -66,7 +66,7 @@ class Tables(ABC):
     @overload
     def search(self, type_name: str) -> Search: ...
     @overload
-    def search(self, type_name: type[T]) -> Search[T]: ...
+    def search[T](self, type_name: type[T]) -> Search[T]: ...
     def search(self, type_name: str | type) -> Search[Any]:
         """Begins a search that combines indexes of a type. A class stands for the type of its name."""
         table = self[type_name]

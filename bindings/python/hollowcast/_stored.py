@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 class Struct:
     name: str
     is_group: bool
-    fields: dict[str, "Stored"] = field(default_factory=dict, repr=False)
+    fields: dict[str, Stored] = field(default_factory=dict, repr=False)
 
 
 @dataclass(frozen=True)
@@ -50,11 +50,11 @@ class Stored:
         return self.scalar.startswith("Float")
 
     @property
-    def element(self) -> "Stored":
+    def element(self) -> Stored:
         return replace(self, lists=self.lists - 1, collection="")
 
     @property
-    def entry(self) -> dict[str, "Stored"] | None:
+    def entry(self) -> dict[str, Stored] | None:
         """The key and the value by their names, if this is a map."""
         if self.lists == 1 and self.logical == "map" and self.struct and len(self.struct.fields) == 2:
             return self.struct.fields

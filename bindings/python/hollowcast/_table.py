@@ -1,11 +1,14 @@
 """The records of one type."""
 
+# `inspect.signature` would otherwise evaluate the names that only type checkers import.
+from __future__ import annotations
+
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, Protocol, TypeAlias, TypeVar, overload
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol, overload
 from uuid import UUID
 
 from . import _native, _references
@@ -18,10 +21,9 @@ from ._values import Address
 if TYPE_CHECKING:
     import pandas
     import pyarrow
-    import typing_extensions
 
-Key: TypeAlias = str | int | bytes | Address | tuple[str | int | bytes | Address, ...]
-GivenField: TypeAlias = str | int | bytes | Address | date | time | timedelta | UUID | Decimal | Enum
+Key = str | int | bytes | Address | tuple[str | int | bytes | Address, ...]
+type GivenField = str | int | bytes | Address | date | time | timedelta | UUID | Decimal | Enum
 
 
 class _Dataclass(Protocol):
@@ -32,18 +34,12 @@ class _Model(Protocol):
     __pydantic_root_model__: ClassVar[bool]
 
 
-GivenKey: TypeAlias = GivenField | tuple[GivenField, ...] | Mapping[str, Any] | _Dataclass | _Model
-Record: TypeAlias = dict[str, Any]
-_Lookup: TypeAlias = Callable[[str, GivenKey, _native.Selection | None], Any]
-T = TypeVar("T")
-# The type of the records. Before Python 3.13, only type checkers know defaults.
-if TYPE_CHECKING:
-    R = typing_extensions.TypeVar("R", default=Record)
-else:
-    R = TypeVar("R")
+type GivenKey = GivenField | tuple[GivenField, ...] | Mapping[str, Any] | _Dataclass | _Model
+Record = dict[str, Any]
+type _Lookup = Callable[[str, GivenKey, _native.Selection | None], Any]
 
 
-class _Rows(Generic[R]):
+class _Rows[R]:
     """The iterations of a `Table`."""
 
     def __init__(self, name: str, read: Callable[[], _native.State], get: _Lookup) -> None:
@@ -73,13 +69,13 @@ class _Rows(Generic[R]):
             lambda name, part: read_selected(_native.State.values, state, name, part, self._selection)
         )
 
-    def _in_parts(self, read: Callable[[str, int], list[T] | None]) -> Iterator[T]:
+    def _in_parts[T](self, read: Callable[[str, int], list[T] | None]) -> Iterator[T]:
         numbers = itertools.count()
         while (part := read(self.name, next(numbers))) is not None:
             yield from part
 
 
-class Table(_Rows[R]):
+class Table[R = Record](_Rows[R]):
     """The records of one type, read like a dict from keys to records.
 
     A key of several fields is a tuple, or the dict or object by which another record refers to it. A lookup also
@@ -125,10 +121,10 @@ class Table(_Rows[R]):
         return self._read().part_of(self.name, key, count), count
 
     @overload
-    def select(self, fields: type[T]) -> "Table[T]": ...
+    def select[T](self, fields: type[T]) -> Table[T]: ...
     @overload
-    def select(self, fields: Names, *more: str) -> "Table": ...
-    def select(self, fields: Names | type, *more: str) -> "Table[Any]":
+    def select(self, fields: Names, *more: str) -> Table: ...
+    def select(self, fields: Names | type, *more: str) -> Table[Any]:
         """Returns this table with records that have only these top-level fields, which is much faster to read.
 
         Call it once, as in `table.select("name", "city")` or with a list, and keep the result. Keys, filters,
@@ -162,7 +158,7 @@ class Table(_Rows[R]):
     @overload
     def get(self, key: GivenKey) -> R | None: ...
     @overload
-    def get(self, key: GivenKey, default: T) -> R | T: ...
+    def get[T](self, key: GivenKey, default: T) -> R | T: ...
     def get(self, key: GivenKey, default: object = None) -> object:
         """Returns the record with this key, or `default`. A key of another type is a `TypeError`."""
         try:
@@ -233,7 +229,7 @@ class Table(_Rows[R]):
 
     def to_arrow(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
-    ) -> "pyarrow.Table":
+    ) -> pyarrow.Table:
         """Copies the records into a `pyarrow.Table`. The arguments are those of `find`.
 
         Records are stored row by row, so this is a copy, which all processors build. Without filters, `sort`
@@ -243,7 +239,7 @@ class Table(_Rows[R]):
 
     def to_pandas(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
-    ) -> "pandas.DataFrame":
+    ) -> pandas.DataFrame:
         """Copies the records into a `pandas.DataFrame`, by way of `to_arrow`.
 
         A column of integers or bools that has a null gets a nullable type such as `Int64`, so no digit is lost.
@@ -261,7 +257,7 @@ class Table(_Rows[R]):
 
 def _arrow(
     state: _native.State, name: str, search: dict[str, Any], selection: _native.Selection | None
-) -> "pyarrow.Table":
+) -> pyarrow.Table:
     try:
         import pyarrow
     except ImportError as error:

@@ -7,9 +7,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 _LONGEST_JOIN_SECONDS = 5
 
@@ -48,7 +46,7 @@ def join(identifier: int | None) -> None:
         sleep(0.005)
 
 
-def run_cooperatively(work: Callable[[], T]) -> T:
+def run_cooperatively[T](work: Callable[[], T]) -> T:
     """Runs a blocking call of the extension, and lets other greenlets run meanwhile."""
     if not (write := _unpatched("os", "write")):
         return work()

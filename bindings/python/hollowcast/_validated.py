@@ -3,7 +3,7 @@
 import contextlib
 from collections.abc import Iterable, Iterator
 from datetime import timedelta
-from typing import Any, TypeAlias
+from typing import Any
 
 from . import _scalars
 from ._classes import Hint, Member, members_of
@@ -13,9 +13,9 @@ from ._scalars import Convert, same
 from ._stored import Stored, Struct
 
 # The classes, maps and scalars that an annotation allows for a value, in the order in which it names them.
-_Options: TypeAlias = tuple[Hint, ...]
+type _Options = tuple[Hint, ...]
 # For each member of a class, those of its names that a struct has.
-_Shape: TypeAlias = list[tuple[Member, list[str]]]
+type _Shape = list[tuple[Member, list[str]]]
 
 # pydantic takes any count for seconds, and base64 for the bytes themselves.
 _ALWAYS_CONVERTED = (Hint("duration", timedelta), Hint("bytes", bytes))
@@ -39,7 +39,7 @@ def first_that_fits(conversions: list[Convert]) -> Convert:
         for conversion in conversions:
             try:
                 return conversion(value)
-            except (ValueError, ArithmeticError):
+            except ValueError, ArithmeticError:
                 continue
         return value
 

@@ -8,13 +8,13 @@ from collections.abc import Callable, Iterable
 from decimal import Decimal
 from enum import Enum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
-from typing import Any, TypeAlias
+from typing import Any
 from uuid import UUID
 
 from ._scalars import write_duration
 
-Address: TypeAlias = IPv4Address | IPv6Address | IPv4Network | IPv6Network
-TypedValues: TypeAlias = dict[tuple[str, ...], str]
+Address = IPv4Address | IPv6Address | IPv4Network | IPv6Network
+type TypedValues = dict[tuple[str, ...], str]
 """The types that `columns` would give to such values, by their paths in a record."""
 
 _ENCODER = json.JSONEncoder(allow_nan=False, separators=(",", ":"))
@@ -41,7 +41,7 @@ def to_json(value: object) -> str:
 def json_of(value: object, typed: TypedValues) -> str:
     try:
         return _ENCODER.encode(value)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return _ENCODER.encode(_plain(value, (), typed, spelled))
 
 

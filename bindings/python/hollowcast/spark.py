@@ -6,6 +6,7 @@ Example:
     hollowcast.spark.publish("s3://bucket/products", spark.read.table("shop.products"), key="id")
 """
 
+# `inspect.signature` would otherwise evaluate the names that only type checkers import.
 from __future__ import annotations
 
 import os
@@ -108,8 +109,6 @@ class _Spark:
             from pyspark.sql.pandas.types import to_arrow_schema
         except ImportError as error:
             raise ImportError(f"{error}: install hollowcast[spark]") from error
-        if not hasattr(pa.Table, "__arrow_c_stream__"):
-            raise ImportError(f"pyarrow {pa.__version__} is too old: install pyarrow>=15 on all machines")
         if not hasattr(type(frame), "mapInArrow"):
             found = type(frame).__name__
             raise TypeError(f"expected a data frame of Spark, found {found}: pass it to hollowcast.publish")

@@ -1,10 +1,9 @@
 """Dataclasses and pydantic models. The command line writes what they read, and reads what they write."""
 
 import json
-import sys
 import time as clock
 from dataclasses import InitVar, dataclass, field, make_dataclass, replace
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, IntEnum
 from ipaddress import IPv4Address, IPv6Address
@@ -31,7 +30,7 @@ ID = "00000000-0000-0000-0000-000000000007"
 @dataclass(frozen=True)
 class Part:
     name: str
-    parts: "tuple[Part, ...]" = ()
+    parts: tuple[Part, ...] = ()
 
 
 @dataclass
@@ -130,7 +129,7 @@ def test_a_class_reads_and_continues_groups_and_enums(command):
 def test_nanoseconds_are_cut_off(publish_json):
     publish_json({"at": "2026-03-04T00:00:00.123456789Z"}, "--column=at=timestamp(ns,utc)")
     found = hollowcast.open("items")[dataclass_of(at=datetime)][1]
-    assert found.at == datetime(2026, 3, 4, 0, 0, 0, 123456, timezone.utc)
+    assert found.at == datetime(2026, 3, 4, 0, 0, 0, 123456, UTC)
 
 
 def test_a_timedelta_is_a_key_a_bound_and_a_cursor(publish_json):
@@ -272,9 +271,9 @@ def test_a_field_that_pydantic_would_decode_twice_is_refused(annotation):
 def test_only_stored_annotations_are_resolved():
     @dataclass(frozen=True)
     class Logged(Part):
-        shared: "ClassVar[Logger]"
-        own: "Logger | None" = field(init=False, default=None)
-        given: "InitVar[Logger | None]" = None
+        shared: ClassVar[Logger]
+        own: Logger | None = field(init=False, default=None)
+        given: InitVar[Logger | None] = None
 
     hollowcast.publish("parts", [Logged("a", (Part("b"),))], key="name")
     assert hollowcast.open("parts")[Logged]["a"].parts == (Part("b"),)
@@ -282,11 +281,10 @@ def test_only_stored_annotations_are_resolved():
         hollowcast.open("parts", require=dataclass_of(name=str, seed=InitVar[int]))
 
 
-@pytest.mark.skipif(sys.version_info < (3, 12), reason="needs the statement `type`")
 def test_a_recursive_alias_is_refused_by_name():
-    exec("type Tree = list[Tree]", names := {"__name__": __name__})  # noqa: S102
+    type Tree = list[Tree]
     with pytest.raises(InvalidError, match="Item.tree has a type alias that contains itself"):
-        hollowcast.publish("items", [dataclass_of(id=int, tree=names["Tree"])(1, [])], key="id")
+        hollowcast.publish("items", [dataclass_of(id=int, tree=Tree)(1, [])], key="id")
 
 
 def test_objects_are_upserted_beside_deletes_and_other_types():
@@ -320,7 +318,7 @@ def test_a_class_cannot_publish_an_omitted_column(publish_json):
         (Any, [{"1": "a"}], [{"1": "a", 1: "b"}], "the key 1 would return as a string"),
         (IPv6Address, IPv6Address("::1"), IPv6Address("::ffff:10.0.0.1"), "would return as an IPv4Address"),
         (timedelta, pd.Timedelta(-2000), pd.Timedelta(-1500), "finer than the stored duration"),
-        (date, date(2026, 3, 4), datetime(2026, 3, 4, 10, tzinfo=timezone.utc), "2026-03-04T10"),
+        (date, date(2026, 3, 4), datetime(2026, 3, 4, 10, tzinfo=UTC), "2026-03-04T10"),
     ],
 )
 def test_a_value_that_would_return_changed_is_refused(annotation, good, bad, reason):

@@ -80,7 +80,7 @@ def test_filters_ignore_case_only_with_a_tilde(kind):
 
 
 def test_intervals_take_the_values_of_python():
-    day, noon = dt.date(2026, 3, 4), dt.datetime(2026, 3, 4, 12, tzinfo=dt.timezone.utc)
+    day, noon = dt.date(2026, 3, 4), dt.datetime(2026, 3, 4, 12, tzinfo=dt.UTC)
     record = {
         "id": 1,
         "valid": {"from": day, "to": day + dt.timedelta(1)},

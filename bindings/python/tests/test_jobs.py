@@ -69,7 +69,7 @@ def items(count=200, **columns):
     return pa.table({"id": range(count)} | {name: pa.repeat(value, count) for name, value in columns.items()})
 
 
-MOMENT = dt.datetime(2026, 3, 4, 5, 6, 7, 8, dt.timezone.utc)
+MOMENT = dt.datetime(2026, 3, 4, 5, 6, 7, 8, dt.UTC)
 VALUES = {
     "flag": pa.scalar(True),
     "tiny": pa.scalar(-3, pa.int8()),

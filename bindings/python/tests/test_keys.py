@@ -11,7 +11,7 @@ import pytest
 
 import hollowcast
 
-AT = dt.datetime(2026, 3, 4, 5, 6, 7, 500_000, tzinfo=dt.timezone.utc)
+AT = dt.datetime(2026, 3, 4, 5, 6, 7, 500_000, tzinfo=dt.UTC)
 NAIVE, HOUR = AT.replace(tzinfo=None), dt.timedelta(hours=1)
 ID = uuid.UUID("c0ffee00-1234-4abc-8def-0123456789ab")
 LONG = Decimal("12345678901234567890.50")

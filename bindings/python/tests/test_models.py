@@ -1,7 +1,7 @@
 """The names and the types that only pydantic knows. Its own `model_validate` gives the expected objects."""
 
 from dataclasses import make_dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import Annotated, Literal
@@ -244,7 +244,7 @@ def test_a_validator_gets_the_text_that_is_not_iso():
         (int | str, "2024-01-31", "date", "2024-01-31"),
         (date | datetime, "2024-01-31", "date", date(2024, 1, 31)),
         (datetime | date, "2024-01-31", "Text", date(2024, 1, 31)),
-        (date | datetime, "2024-01-31T00:00:00Z", "timestamp", datetime(2024, 1, 31, tzinfo=timezone.utc)),
+        (date | datetime, "2024-01-31T00:00:00Z", "timestamp", datetime(2024, 1, 31, tzinfo=UTC)),
         (pydantic.PastDate, "2024-01-31", "date", date(2024, 1, 31)),
         (Decimal | str, "1.5", "decimal", Decimal("1.5")),
     ],

@@ -2,7 +2,7 @@
 
 import json
 import warnings
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pandas
@@ -115,14 +115,14 @@ def test_wrong_deletes_are_refused_or_noted(publish_items):
 
 
 def test_versions_are_those_of_the_command_line(publish_items, command):
-    began = datetime.now(timezone.utc).replace(microsecond=0)
+    began = datetime.now(UTC).replace(microsecond=0)
     publish_items(1)
     publish_items(2, message="dearer", tags={"run": 7})
     hollowcast.pin("items", 1)
     new, old = hollowcast.versions("items")
     assert (new.message, new.tags, new.records) == ("dearer", {"run": "7"}, {"Item": 100})
     assert (new.target, new.pinned, old.target, old.pinned) == (False, False, True, True)
-    assert began <= old.time <= new.time <= datetime.now(timezone.utc)
+    assert began <= old.time <= new.time <= datetime.now(UTC)
     for version, printed in zip([new, old], json.loads(command("versions", "items", "--json")), strict=True):
         assert {**vars(version), "time": printed["time"]}.items() <= printed.items()
 

@@ -156,7 +156,7 @@ def test_a_child_reads_without_the_store(publish_items):
 def test_a_program_needs_no_other_package_and_ends_while_a_thread_waits():
     program = """if True:
         import sys, threading
-        sys.modules.update(pyarrow=None, numpy=None, typing_extensions=None)
+        sys.modules.update(pyarrow=None, numpy=None)
         import hollowcast
         hollowcast.publish("items", [{"id": 1}], key="id")
         items = hollowcast.open("items", poll=0.001)

@@ -77,7 +77,7 @@ def test_a_field_keeps_its_type_if_a_frame_has_another():
     assert repr(items()[1]) == "{'id': 1, 'sizes': [{'cm': 3.0, 'kg': 4.0}]}"
 
 
-TIME = dt.datetime(2026, 3, 4, 5, 6, 7, tzinfo=dt.timezone.utc)
+TIME = dt.datetime(2026, 3, 4, 5, 6, 7, tzinfo=dt.UTC)
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ import pytest
 
 import hollowcast
 
-AT = dt.datetime(2026, 3, 4, 5, 6, 7, 8, tzinfo=dt.timezone.utc)
+AT = dt.datetime(2026, 3, 4, 5, 6, 7, 8, tzinfo=dt.UTC)
 READINGS = {
     "records": lambda table: table.values(),
     "arrow": lambda table: table.to_arrow(),

@@ -89,16 +89,6 @@ def test_a_variant_is_refused(spark, value):
     assert not Path("items").exists()
 
 
-def test_an_old_pyarrow_is_refused(spark, monkeypatch):
-    frame = spark.range(1)
-    # Before release 14, a table has no `__arrow_c_stream__`.
-    monkeypatch.setattr("pyarrow.Table", type("Table", (), {}))
-    monkeypatch.setattr("pyarrow.__version__", "13.0.0")
-    with pytest.raises(ImportError, match=r"pyarrow 13\.0\.0 is too old: install pyarrow>=15"):
-        hollowcast.spark.publish("items", frame, key="id")
-    assert not Path("items").exists()
-
-
 def test_a_signed_dataset_with_patches_is_read_in_parts(spark, signed_items, command, monkeypatch):
     def publish(price, **options):
         frame = spark.range(400, numPartitions=1).selectExpr("id", "sha2(string(id), 512) AS text", price)

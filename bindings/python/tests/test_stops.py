@@ -80,13 +80,6 @@ def test_an_orderly_stop_of_a_worker_is_no_crash(run, statement):
         f"start(True, {KILL})",
         f"executor('fork', False, {KILL})",
         f"process('fork', True, {KILL}, daemon=True)",
-        *(
-            pytest.param(
-                f"process('{method}', False, '1 / 0')",
-                marks=pytest.mark.skipif(sys.version_info >= (3, 12), reason="the exception may be hidden"),
-            )
-            for method in METHODS
-        ),
     ],
 )
 def test_a_crash_counts(run, statement):

@@ -1,8 +1,7 @@
 """mypy checks the types that a program sees."""
 
 from dataclasses import dataclass
-
-from typing_extensions import assert_type
+from typing import assert_type
 
 import hollowcast
 

@@ -4,7 +4,6 @@ import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TypeAlias
 
 import hollowcast
 import lmdb
@@ -17,7 +16,7 @@ DIMENSIONS = 384
 FLOAT32 = numpy.dtype(numpy.float32)
 
 # Returns the vector of the asked key at a position.
-Read: TypeAlias = Callable[[int], NDArray[numpy.float32]]
+type Read = Callable[[int], NDArray[numpy.float32]]
 
 
 @dataclass

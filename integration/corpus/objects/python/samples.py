@@ -8,12 +8,10 @@ from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from enum import Enum
 from ipaddress import IPv4Address
-from typing import TypeVar
 from uuid import UUID
 
 import hollowcast
 
-T = TypeVar("T")
 Color = Enum("Color", ["RED", "GREEN", "BLUE"])
 EPOCH = datetime.fromtimestamp(0, UTC)
 
@@ -78,10 +76,10 @@ class Random:
     def octets(self, count: int) -> bytes:
         return bytes(self.next(256) for _ in range(count))
 
-    def maybe(self, draw: Callable[[], T]) -> T | None:
+    def maybe[T](self, draw: Callable[[], T]) -> T | None:
         return draw() if self.next(3) else None
 
-    def some(self, draw: Callable[[], T]) -> list[T]:
+    def some[T](self, draw: Callable[[], T]) -> list[T]:
         return [draw() for _ in range(self.next(4))]
 
     def sample(self, id: int) -> Sample:
