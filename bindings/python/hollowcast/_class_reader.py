@@ -1,12 +1,20 @@
 """Matches a class with a stored type, and turns the values of its records into objects."""
 
 import functools
-import inspect
 from collections.abc import Callable, Iterable, Sized
 from typing import Any, NamedTuple
 
 from . import _arrays, _native, _scalars, _validated
-from ._classes import CACHED_CLASSES, Hint, Member, MemberPath, Misfit, member_paths, members_of
+from ._classes import (
+    CACHED_CLASSES,
+    Hint,
+    Member,
+    MemberPath,
+    Misfit,
+    member_paths,
+    members_of,
+    parameters_of,
+)
 from ._errors import InvalidError
 from ._missing import NAME_ADVICE, MissingMembers
 from ._scalars import Convert, same
@@ -129,7 +137,7 @@ def plan_of(cls: Any, type_name: str, schema: str, unfilled: frozenset[str] | No
             need.selection_for = selection_for
             raise
 
-    parameters = inspect.signature(cls).parameters.values()
+    parameters = parameters_of(cls).values()
     positional = [each.name for each in parameters if each.kind is each.POSITIONAL_OR_KEYWORD]
     is_in_order = positional[: len(steps)] == [step.member.argument for step in steps]
     takes_values = is_in_order and not (

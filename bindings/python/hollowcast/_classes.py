@@ -6,6 +6,7 @@ import inspect
 import sys
 import types
 import typing
+from annotationlib import Format
 from collections import abc
 from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta
@@ -90,7 +91,7 @@ class Hint:
     is_validated: bool = False
 
     def __str__(self) -> str:
-        name = str(getattr(self.type, "__name__", self.type))
+        name = name_of(self.type)
         if self.kind == "array":
             return f"NDArray[{name}]" if self.type else "ndarray"
         return name
@@ -136,6 +137,11 @@ class Misfit(ValueError):
     """A value does not fit its field. The message begins with the name of that field."""
 
 
+def name_of(kind: Any) -> str:
+    """Spells out a union of classes, whose own name is only `Union`."""
+    return kind.__name__ if isinstance(kind, type) else str(kind)
+
+
 def is_record_class(candidate: object) -> bool:
     return isinstance(candidate, type) and (dataclasses.is_dataclass(candidate) or _is_model(candidate))
 
@@ -160,9 +166,14 @@ def members_of(cls: Any, is_read: bool = False) -> tuple[Member, ...]:
         raise InvalidError(f"cannot resolve the annotations of {cls.__name__}: {error}; {advice}") from None
 
 
+def parameters_of(cls: Any) -> abc.Mapping[str, inspect.Parameter]:
+    """Returns the parameters of the constructor, whose annotations may need imports under `TYPE_CHECKING`."""
+    return inspect.signature(cls, annotation_format=Format.FORWARDREF).parameters
+
+
 def _dataclass_members(cls: Any, is_read: bool) -> abc.Iterator[Member]:
     stored = {field.name for field in dataclasses.fields(cls)}
-    for name, parameter in inspect.signature(cls).parameters.items():
+    for name, parameter in parameters_of(cls).items():
         if name in cls.__dataclass_fields__ and name not in stored and parameter.default is parameter.empty:
             raise InvalidError(f"{cls.__name__}.{name} is an InitVar, which is not stored: give it a default")
     for field in dataclasses.fields(cls):

@@ -24,7 +24,7 @@ class PydanticModel(Protocol):
     def model_dump(self) -> dict[str, Any]: ...
 
 
-type Frame = ArrowStream | Iterable[Record] | Iterable[Dataclass | PydanticModel]
+type Frame = ArrowStream | Iterable[Record | frozendict[str, Any]] | Iterable[Dataclass | PydanticModel]
 
 
 def rows_of(frame: Any, typed: TypedValues) -> object:
@@ -72,7 +72,7 @@ def _json_lines(records: Iterator[object], typed: TypedValues) -> Iterator[bytes
 
 
 def _json_line(number: int, record: object, typed: TypedValues) -> str:
-    if not isinstance(record, dict):
+    if not isinstance(record, dict | frozendict):
         raise TypeError(f"expected a data frame or a dict for each record, found {type(record).__name__}")
     try:
         return f"{json_of(record, typed)}\n"

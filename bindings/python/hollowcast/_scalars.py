@@ -12,7 +12,7 @@ from numbers import Integral, Real
 from typing import Any
 from uuid import UUID
 
-from ._classes import Hint
+from ._classes import Hint, name_of
 from ._stored import Stored
 
 type Convert = Callable[[Any], Any]
@@ -77,7 +77,7 @@ def reader(hint: Hint, stored: Stored) -> Convert | None:
             zone = UTC if len(stored.arguments) > 1 else None
             return functools.partial(_read_timestamp, zone)
         case "time":
-            return time.fromisoformat
+            return _read_time
         case "uuid":
             return UUID
         case "ip" | "network":
@@ -122,6 +122,13 @@ def _read_plain_decimal(text: str) -> Decimal:
         raise ValueError(f"expected a decimal, found {text!r}") from None
 
 
+def _read_time(text: str) -> time:
+    # `fromisoformat` would return the start of the day.
+    if text.removeprefix("T").startswith("24"):
+        raise ValueError(f"a time cannot hold {text}; declare it as str")
+    return time.fromisoformat(text)
+
+
 def _read_timestamp(zone: timezone | None, text: str) -> datetime:
     if text.endswith("infinity"):
         return (datetime.min if text[0] == "-" else datetime.max).replace(tzinfo=zone)
@@ -130,7 +137,7 @@ def _read_timestamp(zone: timezone | None, text: str) -> datetime:
 
 def checked(expected: Any, value: Any) -> Any:
     if not isinstance(value, expected):
-        raise TypeError(f"expected {getattr(expected, '__name__', expected)}, found {type(value).__name__}")
+        raise TypeError(f"expected {name_of(expected)}, found {type(value).__name__}")
     return value
 
 
@@ -178,7 +185,7 @@ def _write_json(value: Any) -> Any:
 
 def _check_keys(value: Any) -> None:
     """JSON would turn each key into a string, so that `1` is not found again and may replace `"1"`."""
-    if isinstance(value, dict):
+    if isinstance(value, dict | frozendict):
         for key, member in value.items():
             if not isinstance(key, str):
                 raise TypeError(f"the key {key!r} would return as a string: convert it, or declare its type")

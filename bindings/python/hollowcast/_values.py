@@ -13,6 +13,7 @@ from uuid import UUID
 
 from ._scalars import write_duration
 
+# `isinstance` takes no alias of the statement `type`.
 Address = IPv4Address | IPv6Address | IPv4Network | IPv6Network
 type TypedValues = dict[tuple[str, ...], str]
 """The types that `columns` would give to such values, by their paths in a record."""
@@ -56,7 +57,7 @@ def without_addresses(name: str, cells: Iterable[object], typed: TypedValues) ->
 def _plain(
     value: object, path: tuple[str, ...], typed: TypedValues, spell: Callable[[Any], tuple[str, str] | None]
 ) -> object:
-    if isinstance(value, dict):
+    if isinstance(value, dict | frozendict):
         return {
             str(name) if isinstance(name, Address) else name: _plain(member, (*path, str(name)), typed, spell)
             for name, member in value.items()

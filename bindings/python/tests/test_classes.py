@@ -132,6 +132,13 @@ def test_nanoseconds_are_cut_off(publish_json):
     assert found.at == datetime(2026, 3, 4, 0, 0, 0, 123456, UTC)
 
 
+def test_the_end_of_a_day_does_not_read_as_its_start(publish_json):
+    publish_json({"closes": "24:00:00"}, "--column=closes=time(us)")
+    with pytest.raises(InvalidError, match="Item.closes: .*24:00:00.*declare it as str"):
+        hollowcast.open("items")[dataclass_of(closes=time)][1]
+    assert hollowcast.open("items")[dataclass_of(closes=str)][1].closes == "24:00:00"
+
+
 def test_a_timedelta_is_a_key_a_bound_and_a_cursor(publish_json):
     publish_json({"wait": 90}, "--column=wait=duration(s)")
     index = hollowcast.IndexDefinition("wait", "Item", ["wait", "id"], kind="sorted")
@@ -268,17 +275,47 @@ def test_a_field_that_pydantic_would_decode_twice_is_refused(annotation):
         hollowcast.publish("items", [item], key="id")
 
 
-def test_only_stored_annotations_are_resolved():
-    @dataclass(frozen=True)
-    class Logged(Part):
-        shared: ClassVar[Logger]
-        own: Logger | None = field(init=False, default=None)
-        given: InitVar[Logger | None] = None
+@dataclass(frozen=True)
+class Logged(Part):
+    shared: ClassVar[Logger]
+    own: Logger | None = field(init=False, default=None)
+    given: InitVar[Logger | None] = None
 
-    hollowcast.publish("parts", [Logged("a", (Part("b"),))], key="name")
-    assert hollowcast.open("parts")[Logged]["a"].parts == (Part("b"),)
+
+@dataclass(frozen=True)
+class Quoted(Part):
+    shared: "ClassVar[Logger]"  # noqa: UP037
+    own: "Logger | None" = field(init=False, default=None)  # noqa: UP037
+    given: "InitVar[Logger | None]" = None  # noqa: UP037
+    parts: "tuple[Part, ...]" = ()  # noqa: UP037
+
+
+@pytest.mark.parametrize("cls", [Logged, Quoted])
+def test_only_stored_annotations_are_resolved(cls):
+    hollowcast.publish("parts", [cls("a", (Part("b"),))], key="name")
+    assert hollowcast.open("parts")[cls]["a"].parts == (Part("b"),)
     with pytest.raises(InvalidError, match="Item.seed is an InitVar"):
         hollowcast.open("parts", require=dataclass_of(name=str, seed=InitVar[int]))
+
+
+def test_an_annotation_may_name_a_later_class_of_its_function():
+    @dataclass
+    class Order:
+        id: int
+        lines: list[Line] | None
+
+    @dataclass
+    class Line:
+        count: int
+
+    @dataclass
+    class Unresolved:
+        id: Logger
+
+    hollowcast.publish("orders", [Order(1, [Line(2)])], key="id")
+    assert hollowcast.open("orders")[Order][1] == Order(1, [Line(2)])
+    with pytest.raises(InvalidError, match="annotations of Unresolved: name 'Logger' is not defined"):
+        hollowcast.open("orders")["Order"].select(Unresolved)
 
 
 def test_a_recursive_alias_is_refused_by_name():
@@ -316,6 +353,8 @@ def test_a_class_cannot_publish_an_omitted_column(publish_json):
     [
         (float, 2**53, 2**53 + 1, "a float would round 9007199254740993"),
         (Any, [{"1": "a"}], [{"1": "a", 1: "b"}], "the key 1 would return as a string"),
+        (Any, frozendict(a=1), frozendict({1: "b"}), "the key 1 would return as a string"),
+        (IPv4Address | IPv6Address, IPv6Address("::1"), "::1", r"expected \S*IPv4Address \| \S*IPv6Address"),
         (IPv6Address, IPv6Address("::1"), IPv6Address("::ffff:10.0.0.1"), "would return as an IPv4Address"),
         (timedelta, pd.Timedelta(-2000), pd.Timedelta(-1500), "finer than the stored duration"),
         (date, date(2026, 3, 4), datetime(2026, 3, 4, 10, tzinfo=UTC), "2026-03-04T10"),

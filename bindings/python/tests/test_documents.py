@@ -1,6 +1,7 @@
 """The README, the notebook, the benchmark, the types and the format."""
 
 import doctest
+import inspect
 import json
 import re
 import runpy
@@ -9,6 +10,9 @@ import sys
 from pathlib import Path
 
 import pytest
+
+import hollowcast
+import hollowcast.spark
 
 
 def test_the_readme_shows_real_results(repository):
@@ -49,6 +53,13 @@ def test_the_notebook_prints_its_stored_outputs(repository, monkeypatch, capsys)
             line for output in cell["outputs"] for line in output["text"]
         )
     assert "airports" in variables
+
+
+def test_tools_can_read_each_signature():
+    for each in [*map(vars(hollowcast).get, hollowcast.__all__), hollowcast.spark.publish]:
+        for _, function in [("", each), *inspect.getmembers(each)]:
+            if inspect.isfunction(function):
+                inspect.signature(function)
 
 
 def test_the_benchmark_runs(repository, monkeypatch):

@@ -96,6 +96,11 @@ def test_maps_sets_json_and_enums_return(command, reading):
     assert json.loads(hollowcast.to_json(hollowcast.open("items")["Item"].find())) == exported
 
 
+def test_a_frozendict_counts_as_a_dict():
+    hollowcast.publish("items", [frozendict(id=1, label=frozendict(code=b"a"))], key="id")
+    assert hollowcast.open("items")["Item"][1] == {"id": 1, "label": {"code": b"a"}}
+
+
 def test_maps_and_json_are_plain_values_in_pandas_and_can_be_changed():
     stock = {"north": 2**53 + 1, "south": None}
     records = [{"id": 1, "stock": stock, "rule": [1]}, {"id": 2}, {"id": 3}]

@@ -13,6 +13,7 @@ class Item:
 
 async def program(plain: hollowcast.Table) -> None:
     hollowcast.publish("items", [Item(1)])
+    hollowcast.publish("items", [frozendict(price=1)])
     items = hollowcast.open("items", require=[Item])
     assert_type(plain[1], hollowcast.Record)
     assert_type(items["Item"].select("price").get(1), hollowcast.Record | None)
