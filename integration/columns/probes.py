@@ -113,7 +113,7 @@ def start_probes(folder: Path, build: Path, program: str) -> dict[str, Probe]:
     suffix = "dylib" if sys.platform == "darwin" else "so"
     package, classes = folder / "hollowcast", str(folder / "classes")
     shutil.copytree(BINDINGS / "python/hollowcast", package, ignore=shutil.ignore_patterns("*.so"))
-    (package / "_native.abi3.so").symlink_to(build / f"deps/libhollowcast_python.{suffix}")
+    (package / "_native.abi3.so").symlink_to(build / f"libhollowcast_python.{suffix}")
     generate_code(folder, program)
     go_build = ["go", "build", "-buildvcs=false", "-tags=generated", f"-overlay={folder / 'overlay.json'}"]
     subprocess.run([*go_build, "-o", folder / "probe"], cwd=HERE, check=True)
@@ -135,7 +135,7 @@ def start_probes(folder: Path, build: Path, program: str) -> dict[str, Probe]:
         "TMPDIR": str(folder),
         "PYTHONPATH": os.pathsep.join(map(str, packages)),
         "HOLLOWCAST_PROGRAM": program,
-        "HOLLOWCAST_ADDON": str(build / f"deps/libhollowcast_node.{suffix}"),
+        "HOLLOWCAST_ADDON": str(build / f"libhollowcast_node.{suffix}"),
     }
     # Each language has a state directory of its own, in its home.
     return {

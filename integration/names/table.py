@@ -80,7 +80,7 @@ def build_probes(folder: Path, build: Path, suffix: str) -> dict[str, list[str]]
     """Returns the command of each language."""
     package, classes = folder / "hollowcast", str(folder / "classes")
     shutil.copytree(BINDINGS / "python/hollowcast", package, ignore=shutil.ignore_patterns("*.so"))
-    (package / "_native.abi3.so").symlink_to(build / f"deps/libhollowcast_python.{suffix}")
+    (package / "_native.abi3.so").symlink_to(build / f"libhollowcast_python.{suffix}")
     subprocess.run(["go", "build", "-buildvcs=false", "-o", folder / "probe"], cwd=HERE, check=True)
     sources = [HERE / "Probe.java", *BINDINGS.glob("java/src/main/java/hollowcast/*.java")]
     javac = ["javac", "-J-XX:TieredStopAtLevel=1", "-encoding", "UTF-8", "-d", classes]
@@ -102,7 +102,7 @@ def failures(folder: Path, build: Path) -> list[str]:
         "HOME": str(folder),
         "PYTHONPATH": f"{folder}{os.pathsep}{packages}",
         "HOLLOWCAST_PROGRAM": str(build / "hollowcast"),
-        "HOLLOWCAST_ADDON": str(build / f"deps/libhollowcast_node.{suffix}"),
+        "HOLLOWCAST_ADDON": str(build / f"libhollowcast_node.{suffix}"),
     }
 
     def run(*command: str) -> list[str]:

@@ -41,13 +41,13 @@ class Site:
             "PATH": os.environ["PATH"],
             "PYTHONPATH": str(folder),
             "HOLLOWCAST_PROGRAM": self.program,
-            "HOLLOWCAST_ADDON": str(build / f"deps/libhollowcast_node.{suffix}"),
+            "HOLLOWCAST_ADDON": str(build / f"libhollowcast_node.{suffix}"),
         }
         if "LLVM_PROFILE_FILE" in os.environ:
             self.environment["LLVM_PROFILE_FILE"] = os.environ["LLVM_PROFILE_FILE"]
         package, classes = folder / "hollowcast", str(folder / "classes")
         shutil.copytree(BINDINGS / "python/hollowcast", package, ignore=shutil.ignore_patterns("*.so"))
-        (package / "_native.abi3.so").symlink_to(build / f"deps/libhollowcast_python.{suffix}")
+        (package / "_native.abi3.so").symlink_to(build / f"libhollowcast_python.{suffix}")
         subprocess.run(["go", "build", "-buildvcs=false", "-o", folder / "probe"], cwd=HERE, check=True)
         sources = [HERE / "Probe.java", *BINDINGS.glob("java/src/main/java/hollowcast/*.java")]
         javac = ["javac", "-J-XX:TieredStopAtLevel=1", "-encoding", "UTF-8", "-d", classes]
