@@ -63,6 +63,7 @@ def run(publish_items):
         *(f"executor('{method}')" for method in METHODS),
         "pool('fork', start, [True])",
         "os.environ['ON_IMPORT'] = ''; pool('spawn')",
+        "os.environ['ON_IMPORT'] = ''; pool('forkserver')",
         "os.environ['ON_IMPORT'] = 'yes'; pool('forkserver')",
         "process('fork', False, 'sys.exit(3)')",
     ],
