@@ -41,11 +41,8 @@ export type KeyValue = string | number | bigint | boolean | Uint8Array | Date;
 /** A key of several fields is an array. */
 export type Key = KeyValue | readonly KeyValue[];
 
-/**
- * The result of a scan or a search. Like the iterator of an array, it has helpers such as `map`, `take` and `toArray`
- * from Node.js 22 on, and TypeScript knows them if its `lib` does.
- */
-export type RecordIterator<T> = IterableIterator<T> & ReturnType<T[]["values"]>;
+/** The result of a scan or a search. It has the helpers of iterators, such as `map`, `take` and `toArray`. */
+export type RecordIterator<T> = IterableIterator<T> & ArrayIterator<T>;
 
 /** The values to search for in an index: one, or an array with one for each field. */
 export type IndexKey = KeyValue | null | readonly (KeyValue | null)[];

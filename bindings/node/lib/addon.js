@@ -1,8 +1,8 @@
 // Loads the addon, whose source is in ../src.
 "use strict";
 
-const { existsSync } = require("./builtins.js").fs;
-const { join, resolve } = require("./builtins.js").path;
+const { existsSync } = process.getBuiltinModule("node:fs");
+const { join, resolve } = process.getBuiltinModule("node:path");
 const { errorOf } = require("./error.js");
 
 /**

@@ -1,6 +1,6 @@
 "use strict";
 
-const { EventEmitter } = require("./builtins.js").events;
+const { EventEmitter } = process.getBuiltinModule("node:events");
 const { addon, onEvent } = require("./addon.js");
 const { leaveOnSignal } = require("./ending.js");
 const { HollowcastError, errorOf, textOf } = require("./error.js");
@@ -112,9 +112,8 @@ class Consumer extends EventEmitter {
     const current = this.state.table(type).field(name);
     // By name, so that a shape which is made anew for each call leaks nothing.
     const key = JSON.stringify([nameOf(type), name]);
-    const live = this.#fields.get(key) ?? { type, name, field: new Field(current) };
+    const live = this.#fields.getOrInsertComputed(key, () => ({ type, name, field: new Field(current) }));
     if (typeof type !== "string") live.type = type;
-    this.#fields.set(key, live);
     Field.redirect(live.field, current);
     return live.field;
   }
@@ -314,4 +313,6 @@ function fieldOrError(state, type, name) {
   }
 }
 
-module.exports = { Consumer, open: Consumer.open, metricsText: Consumer.metricsText };
+exports.Consumer = Consumer;
+exports.open = Consumer.open;
+exports.metricsText = Consumer.metricsText;

@@ -1,7 +1,7 @@
 // Converts timestamps and dates between their stored text and a `Date`.
 "use strict";
 
-const { isDate } = require("./builtins.js").types;
+const { isDate } = process.getBuiltinModule("node:util").types;
 
 /** The milliseconds of the last `Date`. */
 const LAST_TIME = 8.64e15;

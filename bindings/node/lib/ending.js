@@ -1,8 +1,8 @@
 // Tells an orderly end of the process from a crash, which counts against the version.
 "use strict";
 
-const { signals } = require("./builtins.js").osConstants;
-const { isMainThread } = require("./builtins.js").workerThreads;
+const { signals } = process.getBuiltinModule("node:os").constants;
+const { isMainThread } = process.getBuiltinModule("node:worker_threads");
 const { addon } = require("./addon.js");
 
 const STOPS = /** @type {const} */ (["SIGINT", "SIGTERM"]);

@@ -1,9 +1,9 @@
 // Keeps a state of the addon while JavaScript can reach it, and sees to it that old ones are freed.
 "use strict";
 
-const { clearTimeout, setTimeout } = require("./builtins.js").timers;
-const { setTimeout: sleep } = require("./builtins.js").timerPromises;
-const { getHeapStatistics } = require("./builtins.js").v8;
+const { clearTimeout, setTimeout } = process.getBuiltinModule("node:timers");
+const { setTimeout: sleep } = process.getBuiltinModule("node:timers/promises");
+const { getHeapStatistics } = process.getBuiltinModule("node:v8");
 const { addon } = require("./addon.js");
 const { Schema } = require("./schema.js");
 
@@ -17,7 +17,7 @@ const LAST_REMINDER_MS = 600_000;
 const LEAST_BYTES = 1 << 20;
 /** Told of much more, V8 stops the program for the whole collection. */
 const MOST_BYTES = 128 << 20;
-/** Later releases of V8 take more than 32 GiB for a bug. */
+/** V8 takes more than 32 GiB for a bug. */
 const MOST_FORCING_BYTES = 31 * 2 ** 30;
 /** Unless another state has retired, a further collection is unlikely to help sooner. */
 const COLLECTION_PAUSE_MS = 5000;
@@ -89,4 +89,5 @@ class Held {
   }
 }
 
-module.exports = { Held, collect };
+exports.Held = Held;
+exports.collect = collect;

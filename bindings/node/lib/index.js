@@ -1,4 +1,6 @@
 // The package. index.d.ts documents it.
+// Its files take the modules of Node.js from `process`, because a bundle that is an ES module cannot `require` them.
+// Those whose classes others use as types assign to `exports`, because TypeScript finds no types in an exported object.
 "use strict";
 
 const { Consumer, metricsText, open } = require("./consumer.js");

@@ -145,4 +145,4 @@ function memberAt(held, type, name) {
   return member;
 }
 
-module.exports = { Index };
+exports.Index = Index;

@@ -30,7 +30,7 @@ class Input {
     if (kind?.startsWith("duration") && typeof value === "number") value = formOf("Int64", kind)?.store(value);
     // JavaScript prints 2 ** 60 with other last digits.
     if (Number.isInteger(value) && Math.abs(value) < 2 ** 64) return String(BigInt(value));
-    if (typeof value === "bigint" || isUint8Array(value)) return stringify(value);
+    if (typeof value === "bigint" || isUint8Array(value) || JSON.isRawJSON(value)) return stringify(value);
     if (typeof value?.toJSON === "function") return this.jsonOf(value.toJSON(), undefined);
     if (Array.isArray(value)) return `[${value.map((element) => this.jsonOf(element, holder && `${holder}[]`)).join()}]`;
     if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";

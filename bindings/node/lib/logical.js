@@ -1,7 +1,7 @@
 // Converts values with logical types between their stored form and that of JavaScript.
 "use strict";
 
-const { isUint8Array } = require("./builtins.js").types;
+const { isUint8Array } = process.getBuiltinModule("node:util").types;
 const { DATE } = require("./dates.js");
 const { parse, stringify } = require("./json.js");
 
@@ -16,7 +16,7 @@ const { parse, stringify } = require("./json.js");
 const BYTES = {
   name: "bytes",
   read: (text) => Buffer.from(text, "base64"),
-  store: (value) => (isUint8Array(value) ? Buffer.from(value).toString("base64") : value),
+  store: (value) => (isUint8Array(value) ? value.toBase64() : value),
 };
 
 /** @type {Form} */

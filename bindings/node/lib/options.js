@@ -1,7 +1,7 @@
 // Checks options, and puts them as the addon needs them.
 "use strict";
 
-const { fileURLToPath } = require("./builtins.js").url;
+const { fileURLToPath } = process.getBuiltinModule("node:url");
 const { nameOf } = require("./shape.js");
 
 const DEFAULT_POSITION_WAIT_MS = 60_000;

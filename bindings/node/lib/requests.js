@@ -20,7 +20,7 @@ function keepAlive(reason, holds) {
 
 class Requests {
   #consumer;
-  /** @type {Map<number, {resolve: () => void, reject: (error: unknown) => void}>} */
+  /** @type {Map<number, PromiseWithResolvers<void>>} */
   #pending = new Map();
 
   /** @param {number} consumer */
@@ -40,7 +40,7 @@ class Requests {
     try {
       keepAlive(number, true);
       signal?.addEventListener("abort", abort);
-      await new Promise((resolve, reject) => this.#pending.set(number, { resolve: () => resolve(undefined), reject }));
+      await this.#pending.getOrInsert(number, Promise.withResolvers()).promise;
     } finally {
       keepAlive(number, false);
       signal?.removeEventListener("abort", abort);

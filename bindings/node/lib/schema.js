@@ -93,4 +93,4 @@ class Schema {
   }
 }
 
-module.exports = { Schema };
+exports.Schema = Schema;

@@ -2,7 +2,7 @@
 "use strict";
 
 const { addon } = require("./addon.js");
-const { isUint8Array } = require("./builtins.js").types;
+const { isUint8Array } = process.getBuiltinModule("node:util").types;
 const { iterate, take } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
 const { Index } = require("./indexes.js");

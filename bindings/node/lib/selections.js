@@ -42,4 +42,4 @@ function areEqual(left, right) {
   return true;
 }
 
-module.exports = { Selections };
+exports.Selections = Selections;

@@ -64,9 +64,8 @@ class State {
   index(declared, type = typeof declared === "string" ? undefined : declared?.type) {
     const name = nameOf(declared);
     const table = type ? this.table(type) : undefined;
-    let known = this.#indexes;
     const isOwnTable = table !== undefined && table !== this.#tables.get(table.name);
-    if (isOwnTable) this.#indexesOfShapes.set(table, (known = this.#indexesOfShapes.get(table) ?? new Map()));
+    const known = isOwnTable ? this.#indexesOfShapes.getOrInsertComputed(table, () => new Map()) : this.#indexes;
     let index = known.get(name);
     if (index === undefined) {
       const { indexes } = this.#held.description;
@@ -158,4 +157,4 @@ class State {
   }
 }
 
-module.exports = { State };
+exports.State = State;

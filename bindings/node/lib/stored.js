@@ -1,7 +1,7 @@
 // Gives the durations of a record their stored units again. `stringify` knows all other values by their classes.
 "use strict";
 
-const { isMap } = require("./builtins.js").types;
+const { isMap } = process.getBuiltinModule("node:util").types;
 
 /** @typedef {import("./schema.js").Schema} Schema */
 

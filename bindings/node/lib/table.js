@@ -298,4 +298,5 @@ function nameInRecords(path) {
   return path.map((member) => member.name).join(".");
 }
 
-module.exports = { Field, Table };
+exports.Field = Field;
+exports.Table = Table;

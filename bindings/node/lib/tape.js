@@ -69,4 +69,5 @@ function cellsIn(buffer) {
   return new Float64Array(buffer.buffer, buffer.byteOffset, buffer.length / Float64Array.BYTES_PER_ELEMENT);
 }
 
-module.exports = { Tape, tapeOf };
+exports.Tape = Tape;
+exports.tapeOf = tapeOf;

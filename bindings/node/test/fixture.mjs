@@ -3,13 +3,12 @@ import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { TestDataset } from "hollowcast/testing";
 
-export const PACKAGE = fileURLToPath(new URL("..", import.meta.url));
+export const PACKAGE = dirname(import.meta.dirname);
 export const PROGRAM = process.env.HOLLOWCAST_PROGRAM || "hollowcast";
 export const DEADLINE_MS = 120_000;
 

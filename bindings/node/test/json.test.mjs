@@ -79,6 +79,19 @@ test("stringify takes other values, and the status", async (t) => {
   assert.deepEqual(JSON.parse(JSON.stringify(consumer.status())).error, { code: "INVALID" });
 });
 
+test("stringify keeps the order of a map, and any name", () => {
+  const map = new Map([[7, "é€"], [2, 1n], [[1, "a"], NaN], [new Date(0), undefined], ["__proto__", 1]]);
+  assert.equal(stringify(map), '{"7":"é€","2":1,"[1,\\"a\\"]":"NaN","__proto__":1}');
+  assert.equal(stringify({ ["__proto__"]: [1n] }), '{"__proto__":[1]}');
+});
+
+test("stringify and the helper take raw JSON", async (t) => {
+  const record = { id: JSON.rawJSON("9007199254740993") };
+  assert.equal(stringify(record), '{"id":9007199254740993}');
+  const { state } = await (await new Dataset(t).publish("Row", "id", [record])).open();
+  assert.deepEqual([...state.table("Row")], [{ id: 9007199254740993n }]);
+});
+
 test("a table writes durations in the units of their fields", async (t) => {
   const fields = `id @0 :Int8; took @1 :Int64 $H.logical("duration(s)"); laps @2 :List(Int64) $H.logical("duration(us)");
     box :group { wait @3 :Int64 $H.logical("duration(ns)"); } byName @4 :List(Entry) $H.logical("map");

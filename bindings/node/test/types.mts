@@ -40,8 +40,9 @@ for (const movie of consumer.state.index("by_title", Movie).range("A", undefined
 }
 titles.push(consumer.state.index(byTitle).find("Up").next().value.title);
 export const found: IterableIterator<{ title: string }> = consumer.state.index(byTitle).find("Up");
-// @ts-expect-error The library ES2023 has no helpers of iterators.
-consumer.state.index(byTitle).find("Up").toArray();
+titles.push(...consumer.state.index(byTitle).range("A").take(3).map((movie) => movie.title).toArray());
+// @ts-expect-error The helpers of iterators keep the type of the records.
+consumer.state.index(byTitle).find("Up").map((movie) => movie.year);
 // @ts-expect-error The field is not selected.
 titles.push(movies.select("id").get(1)?.title);
 // @ts-expect-error The key is a number.

@@ -1,4 +1,4 @@
-// Compiles with old settings, and runs as a bundle.
+// Runs as a bundle. One in CommonJS cannot await at the top level.
 import { open } from "hollowcast";
 
 open("./items").then((consumer) => {
