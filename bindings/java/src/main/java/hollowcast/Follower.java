@@ -161,7 +161,7 @@ final class Follower {
             }
             metrics = Metrics.failing(metrics);
             fail(reason);
-            retryMillis = Math.min(Math.max(2 * retryMillis, FIRST_RETRY_MILLIS), LONGEST_RETRY_MILLIS);
+            retryMillis = Math.clamp(2 * retryMillis, FIRST_RETRY_MILLIS, LONGEST_RETRY_MILLIS);
             try {
                 closing.await(retryMillis, TimeUnit.MILLISECONDS);
             } catch (InterruptedException stray) {

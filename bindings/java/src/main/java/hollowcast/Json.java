@@ -2,7 +2,6 @@ package hollowcast;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
-import java.math.RoundingMode;
 import java.util.List;
 import java.util.Map;
 
@@ -78,22 +77,18 @@ public final class Json {
         }
     }
 
-    /** Spells a float with the fewest digits that tell it apart, which toString does only from Java 19 on. */
+    /** Spells a float with the fewest digits that tell it apart. */
     private static String shortest(Number number) {
         double value = number.doubleValue();
         if (value == 0) {
             return number.toString();
         }
         boolean isFloat = number instanceof Float;
-        var exact = new BigDecimal(value);
         var digits = new BigDecimal(number.toString()).stripTrailingZeros();
-        for (int count = digits.precision(); count > 0; count--) {
-            BigDecimal fewer = exact.round(new MathContext(count, RoundingMode.HALF_EVEN)).stripTrailingZeros();
-            if ((isFloat ? Float.parseFloat(fewer.toString()) : Double.parseDouble(fewer.toString())) == value) {
-                digits = fewer;
-            } else if (count < digits.precision()) {
-                break;
-            }
+        if (digits.precision() == 2) {
+            // Where one digit is enough, toString may take two that are closer, as in 4.9E-324.
+            BigDecimal one = new BigDecimal(value).round(new MathContext(1)).stripTrailingZeros();
+            digits = (isFloat ? one.floatValue() : one.doubleValue()) == value ? one : digits;
         }
         int exponent = digits.precision() - digits.scale() - 1;
         if (exponent < (isFloat ? -6 : -5) || exponent > (isFloat ? 12 : 15)) {

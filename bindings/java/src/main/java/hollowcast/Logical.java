@@ -80,7 +80,7 @@ record Logical(String label, Class<?> javaClass, ChronoUnit unit, int scale) {
         } else if (text.equals("NaN") || text.endsWith("Infinity")) {
             return Double.valueOf(text);
         }
-        // Before Java 19, the digits of a double may have more places than the decimal that it stands for.
+        // A writer that does not know the label may have stored more places.
         var number = new BigDecimal(text);
         return scale < 0 ? number : number.setScale(scale, RoundingMode.HALF_EVEN);
     }

@@ -1,10 +1,8 @@
 package hollowcast;
 
-import java.lang.invoke.MethodHandles.Lookup;
-import java.lang.invoke.MethodType;
+import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
-import java.nio.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,38 +41,19 @@ final class OldFiles {
         }
     }
 
-    /** Returns false if the file is unmapped, or if this JVM leaves that to the garbage collector. */
-    static boolean unload(ByteBuffer file) {
+    /** Returns false if the file is unmapped, or if the system refuses, as it does for locked memory. */
+    private static boolean unload(ByteBuffer file) {
         try {
-            if (file != null && Runtime.version().feature() >= 21) {
-                Class<?> segment = Class.forName("java.lang.foreign.MemorySegment");
-                segment.getMethod("unload").invoke(segment.getMethod("ofBuffer", Buffer.class).invoke(null, file));
-            } else if (file != null) {
-                unloadBefore21(file);
+            if (file != null) {
+                MemorySegment.ofBuffer(file).unload();
             }
             return file != null;
-        } catch (Throwable refused) {
-            boolean lacksModule = Runtime.version().feature() < 21 && refused instanceof ClassNotFoundException;
-            String remedy = lacksModule ? "; add the module jdk.unsupported, or use Java 21 or newer" : "";
+        } catch (RuntimeException refused) {
             System.getLogger("hollowcast").log(System.Logger.Level.WARNING,
-                    "old rows stay in memory until a garbage collection finds them unused: " + refused + remedy);
+                    "old rows stay in memory until a garbage collection finds them unused: " + refused);
             return false;
         } finally {
             Reference.reachabilityFence(file);
         }
-    }
-
-    /** Before Java 21, the JDK has the same method, but no public way to it. */
-    private static void unloadBefore21(ByteBuffer file) throws Throwable {
-        Class<?> type = Class.forName("sun.misc.Unsafe");
-        var unsafe = type.getDeclaredField("theUnsafe");
-        unsafe.setAccessible(true);
-        Object offset = type.getMethod("staticFieldOffset", java.lang.reflect.Field.class)
-                .invoke(unsafe.get(null), Lookup.class.getDeclaredField("IMPL_LOOKUP"));
-        var lookup = (Lookup) type.getMethod("getObject", Object.class, long.class)
-                .invoke(unsafe.get(null), Lookup.class, offset);
-        lookup.findStatic(Class.forName("java.nio.MappedMemoryUtils"), "unload",
-                MethodType.methodType(void.class, long.class, boolean.class, long.class))
-                .invoke(lookup.findGetter(Buffer.class, "address", long.class).invoke(file), false, file.capacity());
     }
 }

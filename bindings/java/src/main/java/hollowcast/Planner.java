@@ -178,7 +178,7 @@ final class Planner {
 
     /** Tells whether the only field of a class is named like a stored field, or is the key that the class declares. */
     private static boolean standsFor(JavaType type, Property only, Slot slot) {
-        return Layout.isSimilar(only.name(), slot.steps().get(slot.steps().size() - 1))
+        return Layout.isSimilar(only.name(), slot.steps().getLast())
                 || List.of(only.name()).equals(Annotations.key(type.raw()));
     }
 

@@ -22,7 +22,7 @@ final class Waits {
     /** Returns the line {@code done} or {@code error} of a wait, or null if the agent ends before. */
     Line await(Connection agent, String position, Duration limit) {
         String id = Long.toString(count.incrementAndGet());
-        long millis = Math.max(0, Math.min(TimeUnit.MILLISECONDS.convert(limit), Long.MAX_VALUE - PATIENCE_MILLIS));
+        long millis = Math.clamp(TimeUnit.MILLISECONDS.convert(limit), 0, Long.MAX_VALUE - PATIENCE_MILLIS);
         var result = new CompletableFuture<Line>();
         results.put(id, result);
         try {

@@ -45,7 +45,7 @@ class ReadmeTest {
 
         Process service = start(System.getProperty("java.home") + "/bin/java", "-XX:TieredStopAtLevel=1", "-cp",
                 "classes:" + classes, "com.example.shop.Shop", "--server.address=127.0.0.1", "--server.port=0",
-                "--hollowcast.datasets.items.poll=100ms", "--management.endpoint.health.probes.enabled=true");
+                "--hollowcast.datasets.items.poll=100ms");
         try {
             while (!log().contains("Started Shop")) {
                 assertTrue(service.isAlive(), log());

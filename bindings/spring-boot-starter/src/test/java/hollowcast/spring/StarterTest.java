@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import hollowcast.Consumer;
 import hollowcast.Metrics;
 import hollowcast.State;
@@ -35,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Qualifier;
-import org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration;
+import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
@@ -43,6 +42,7 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.test.context.DynamicPropertyRegistrar;
 import org.springframework.test.context.support.DynamicPropertyRegistrarBeanInitializer;
 import org.springframework.util.FileSystemUtils;
+import tools.jackson.databind.ObjectMapper;
 
 @Timeout(120)
 class StarterTest {
@@ -189,20 +189,24 @@ class StarterTest {
         ObjectMapper mapper = context.getBean(ObjectMapper.class);
         State state = context.getBean(Consumer.class).state();
         Struct item = state.table("Item").get(9007199254740993L);
-        assertEquals("[T,T,[T],[T],{\"a\":T},[\"tea\"],\"2026-03-04T05:06:07Z\"]".replace("T,", TEAPOT + ",")
-                .replace("T]", TEAPOT + "]").replace("T}", TEAPOT + "}"),
-                mapper.writeValueAsString(List.of(item, new Item(item), state.table("Item"),
-                        state.index("tag").find("tea"), Map.of("a", item), item.get("tags", List.class),
-                        item.get("at", Instant.class))));
+        var jackson2 = new com.fasterxml.jackson.databind.ObjectMapper()
+                .registerModule(context.getBean(Jackson2Module.class));
+        List<?> values = List.of(item, new Item(item), state.table("Item"), state.index("tag").find("tea"),
+                Map.of("a", item), item.get("tags", List.class));
+        String expected = "[#,#,[#],[#],{\"a\":#},[\"tea\"]]".replace("#", TEAPOT);
+        assertEquals(expected, mapper.writeValueAsString(values));
+        assertEquals(expected, jackson2.writeValueAsString(values));
+        assertEquals("\"2026-03-04T05:06:07Z\"", mapper.writeValueAsString(item.get("at", Instant.class)));
         items.publish("Item", "id", TEAPOT.replace("Teapot", "Kettle"));
         Consumer consumer = context.getBean(Consumer.class);
         consumer.refresh();
         assertEquals("Kettle",
-                mapper.valueToTree(consumer.state().changesSince(state, "Item")).at("/0/after/title").asText());
+                mapper.valueToTree(consumer.state().changesSince(state, "Item")).at("/0/after/title").asString());
 
         var plain = new ObjectMapper();
         hollowcast.Status status = consumer.status();
         assertEquals(plain.readTree(hollowcast.Json.of(status)), plain.readTree(plain.writeValueAsString(status)));
+        assertEquals(plain.readTree(hollowcast.Json.of(status)), plain.readTree(jackson2.writeValueAsString(status)));
     }
 
     @Test
@@ -286,7 +290,7 @@ class StarterTest {
     void actuatorMicrometerAndJacksonAreOptional() throws Exception {
         var jars = new ArrayList<URL>();
         for (String jar : System.getProperty("java.class.path").split(":")) {
-            if (!jar.matches(".*(actuator|micrometer-core|prometheus|jackson).*")) {
+            if (!jar.matches(".*(actuator|health|micrometer-core|prometheus|jackson).*")) {
                 jars.add(Path.of(jar).toUri().toURL());
             }
         }
