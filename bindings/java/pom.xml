@@ -139,7 +139,6 @@
                 </goals>
                 <configuration>
                   <outputDirectory>${project.build.directory}/embedded</outputDirectory>
-                  <overwrite>true</overwrite>
                   <resources>
                     <resource>
                       <directory>${project.build.outputDirectory}</directory>

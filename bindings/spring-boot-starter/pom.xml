@@ -130,6 +130,12 @@
               <groupId>org.springframework.boot</groupId>
               <artifactId>spring-boot-actuator</artifactId>
               <version>${spring-boot.version}</version>
+              <exclusions>
+                <exclusion>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot</artifactId>
+                </exclusion>
+              </exclusions>
             </dependency>
           </additionalClasspathDependencies>
         </configuration>

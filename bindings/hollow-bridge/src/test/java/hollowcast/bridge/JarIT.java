@@ -1,6 +1,7 @@
 package hollowcast.bridge;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +45,8 @@ class JarIT extends Fixture {
 
     private Process start(String... arguments) throws IOException {
         var command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=temporary", "-jar", "hollow-bridge.jar"));
+                "-XX:TieredStopAtLevel=1", "--sun-misc-unsafe-memory-access=allow", "-Djava.io.tmpdir=temporary",
+                "-jar", "hollow-bridge.jar"));
         command.addAll(List.of(arguments));
         var builder = new ProcessBuilder(command).directory(folder.toFile());
         builder.environment().put("HOLLOWCAST_STATE_DIR", "state");
@@ -55,7 +57,9 @@ class JarIT extends Fixture {
         Process process = start(arguments);
         try {
             assertEquals(status, process.waitFor(), Files.readString(folder.resolve("output")));
-            return Files.readString(folder.resolve("output"));
+            String output = Files.readString(folder.resolve("output"));
+            assertFalse(output.contains("WARNING: "), output);
+            return output;
         } finally {
             process.destroyForcibly();
         }

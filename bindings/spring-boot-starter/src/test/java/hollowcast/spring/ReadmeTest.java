@@ -25,6 +25,8 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Runs the service of the README in a JVM of its own, and its test. */
 @Timeout(240)
@@ -55,16 +57,17 @@ class ReadmeTest {
             String teapot = "200 {\"sku\":\"T-1\",\"title\":\"Teapot\",\"price\":19.5}";
             assertEquals(teapot, get("/items/T-1"));
             assertEquals("404 ", get("/items/T-9"));
-            found("(\"status\":\"UP\",\"details\":.\"items\":.\"version\":1,)", get("/actuator/health"));
+            assertEquals("UP", health("").at("/components/hollowcast/status").asString());
+            assertEquals(1, health("").at("/components/hollowcast/details/items/version").asInt());
             assertEquals(1, Double.parseDouble(
                     found("\nhollowcast_dataset_version.dataset=\"items\". (.*)", get("/actuator/prometheus"))));
 
             Files.move(folder.resolve("data"), folder.resolve("away"));
-            while (!get("/actuator/health").contains("\"hollowcast\":{\"status\":\"DEGRADED\"")) {
+            while (!health("").at("/components/hollowcast/status").asString().equals("DEGRADED")) {
                 Thread.sleep(50);
             }
             for (String group : new String[] {"", "/liveness", "/readiness"}) {
-                found("^(200 .\"status\":\"UP\")", get("/actuator/health" + group));
+                assertEquals("UP", health(group).get("status").asString());
             }
             assertEquals(teapot, get("/items/T-1"));
         } finally {
@@ -121,6 +124,10 @@ class ReadmeTest {
         builder.environment().put("PATH", program.getParent() + ":" + System.getenv("PATH"));
         builder.environment().put("HOLLOWCAST_STATE_DIR", folder.resolve("state").toString());
         return builder.start();
+    }
+
+    private JsonNode health(String group) throws Exception {
+        return new ObjectMapper().readTree(found("^200 (.*)", get("/actuator/health" + group)));
     }
 
     private String get(String path) throws Exception {
