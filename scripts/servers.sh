@@ -195,7 +195,7 @@ compile_all() {
     from_go toxiproxy github.com/Shopify/toxiproxy/v2/cmd/server@v2.13.0 || result=1
     from_go compose-go github.com/compose-spec/compose-go/v2/cmd@v2.18.0 || result=1
     install helm 4.2.0 go "install Go 1.27 or newer" helm_install 4.2.0 || result=1
-    install golangci-lint 2.12.2 go "install Go 1.26 or newer" golangci_install 2.12.2 || result=1
+    install golangci-lint 2.16.0 go "install Go 1.27 or newer" golangci_install 2.16.0 || result=1
     install actionlint 1.7.12 go "install Go 1.27 or newer" actionlint_install 1.7.12 || result=1
     install cargo-deny 0.19.0 cargo "install Rust" deny_install 0.19.0 || result=1
     install porcupine "$(cat integration/kv/checker/* | cksum)" go "install Go 1.27 or newer" checker_install || result=1

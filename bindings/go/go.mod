@@ -1,3 +1,3 @@
 module hollowcast
 
-go 1.24
+go 1.27

@@ -1,6 +1,6 @@
 module objects
 
-go 1.24
+go 1.27
 
 require hollowcast v0.0.0
 
