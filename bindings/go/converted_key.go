@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"hollowcast/internal/exactjson"
 	"hollowcast/internal/jsonfields"
 	"hollowcast/internal/scalar"
 )
@@ -65,8 +66,10 @@ func singleValue(value reflect.Value, typ *valueType) (any, error) {
 	marshaler, hasText := value.Addr().Interface().(encoding.TextMarshaler)
 	switch {
 	case typ.label == "json":
-		text, err := json.Marshal(value.Addr().Interface())
-		if string(text) == "null" {
+		text, err := exactjson.Marshal(value.Addr().Interface())
+		if err == exactjson.ErrNoUTF8 {
+			return "\xff", nil // Like any malformed key, it finds nothing.
+		} else if string(text) == "null" {
 			return nil, err
 		}
 		return unescapeJSON.Replace(string(text)), err

@@ -173,7 +173,10 @@ func entriesDecoder(stored *valueType, typ reflect.Type) decoder {
 			}
 		}
 		for at, field := range fields {
-			if first == nil && !isFound[at] && !field.MayLack && !field.IsOpaque && nullRuleOf(field.Type) == refusesNull {
+			if field.IsRest {
+				return &failure{ErrInvalid, "hollowcast: " + restProblem(field, typ)}
+			} else if first == nil && !isFound[at] && !field.MayLack && !field.IsOpaque &&
+				nullRuleOf(field.Type) == refusesNull {
 				first = &valueError{problem: fmt.Sprintf("has no entry %s; use *%v instead", field.Name, field.Type)}
 			}
 		}

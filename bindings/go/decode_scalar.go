@@ -120,12 +120,20 @@ func decodeText(v Value, target reflect.Value) error {
 	return target.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText(v.AppendTo([]byte{}))
 }
 
-// decodeOwnJSON calls UnmarshalJSON. If that fails, the text may be from MarshalText, by which keys are stored.
+// callUnmarshaler passes JSON to the method of a type for that. Only encoding/json may call UnmarshalJSONFrom.
+func callUnmarshaler(pointer any, text []byte) error {
+	if own, ok := pointer.(json.Unmarshaler); ok {
+		return own.UnmarshalJSON(text)
+	}
+	return json.Unmarshal(text, pointer)
+}
+
+// decodeOwnJSON lets a type read itself. If that fails, the text may be from MarshalText, by which keys are stored.
 func decodeOwnJSON(v Value, target reflect.Value) error {
 	text, err := v.MarshalJSON()
 	pointer := target.Addr().Interface()
 	if err == nil {
-		err = pointer.(json.Unmarshaler).UnmarshalJSON(text)
+		err = callUnmarshaler(pointer, text)
 	}
 	if _, hasText := pointer.(encoding.TextUnmarshaler); err != nil && hasText && v.kind() == kindText && decodeText(v, target) == nil {
 		return nil
@@ -197,11 +205,11 @@ func formDecoder(stored *valueType, typ reflect.Type, form *scalar.Form) decoder
 	case form.Content != nil:
 		direct = wrapperDecoder(stored, form)
 	case stored.kind >= kindList, hasText && stored.kind == kindText && !stored.isTime() && form.Label != "decimal":
-	case form.Type == reflect.TypeFor[time.Time]() && !stored.isTime() && jsonfields.Implements[json.Unmarshaler](typ):
+	case form.Type == reflect.TypeFor[time.Time]() && !stored.isTime() && jsonfields.ReadsJSON(typ):
 	default:
 		direct = scanDecoder(stored, form)
 	}
-	if direct == nil || !jsonfields.Implements[json.Unmarshaler](typ) && !jsonfields.Implements[encoding.TextUnmarshaler](typ) {
+	if direct == nil || !jsonfields.ReadsJSON(typ) && !jsonfields.Implements[encoding.TextUnmarshaler](typ) {
 		return direct
 	}
 	// The type may know further spellings.

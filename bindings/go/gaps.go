@@ -12,7 +12,7 @@ import (
 // gaps has the fields of a Go struct that no single member decides: those that the schema lacks, those with twins, and
 // those behind an embedded pointer. They are cleared before the steps of the struct run, and checked afterwards.
 type gaps struct {
-	// missing tells which field the schema lacks although it is not optional, or is empty.
+	// missing tells which field cannot be read, usually a needed one that the schema lacks. It may be empty.
 	missing string
 	// cleared has the fields, or the embedded pointers before them.
 	cleared []reflect.StructField
@@ -23,7 +23,9 @@ func gapsOf(stored *layout, typ reflect.Type, steps []step) *gaps {
 	var found gaps
 	for _, field := range jsonfields.Visible(typ) {
 		at := slices.IndexFunc(steps, func(step step) bool { return step.name == field.Name })
-		if field.IsOpaque || at >= 0 && steps[at].onNull != leaveToGaps {
+		if field.IsRest {
+			found.missing = restProblem(field, typ)
+		} else if field.IsOpaque || at >= 0 && steps[at].onNull != leaveToGaps {
 			continue
 		}
 		outer := outermost(typ, field)
@@ -46,6 +48,11 @@ func gapsOf(stored *layout, typ reflect.Type, steps []step) *gaps {
 		return nil
 	}
 	return &found
+}
+
+func restProblem(field jsonfields.Field, owner reflect.Type) string {
+	return fmt.Sprintf("the field %s of %v has the option embed, which works only for structs; "+
+		"read the whole object into a map instead", field.Name, owner)
 }
 
 // outermost returns the first embedded pointer on the way to a field, or else the field. Its index and its offset count

@@ -2,6 +2,7 @@ package hollowcast
 
 import (
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"reflect"
 	"sync"
@@ -51,7 +52,7 @@ func findNullRule(typ reflect.Type) nullRule {
 		return min(nullRuleOf(typ.Elem()), readsNullAsEmpty)
 	case typ.Kind() != reflect.Struct:
 		return refusesNull
-	case jsonfields.Implements[json.Unmarshaler](typ):
+	case jsonfields.ReadsJSON(typ):
 		// Its method gets the null, and decides.
 		return readsNullAsEmpty
 	case isOnlyText(typ):
@@ -89,8 +90,10 @@ func decodeNull(target reflect.Value) error {
 	target.SetZero()
 	if nullRuleOf(target.Type()) == refusesNull {
 		return &valueError{problem: nullProblem(target.Type())}
-	} else if own, ok := target.Addr().Interface().(json.Unmarshaler); ok {
-		return own.UnmarshalJSON([]byte("null"))
+	}
+	switch pointer := target.Addr().Interface(); pointer.(type) {
+	case json.Unmarshaler, jsonv2.UnmarshalerFrom:
+		return callUnmarshaler(pointer, []byte("null"))
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func compile(stored *valueType, typ reflect.Type) *plan {
 	switch kind := typ.Kind(); {
 	case kind == reflect.Pointer:
 		return outerPlan(followPointer, stored, typ, planOf(stored, typ.Elem()))
-	case jsonfields.Implements[json.Unmarshaler](typ):
+	case jsonfields.ReadsJSON(typ):
 		return decoderPlan(stored, typ, decodeOwnJSON)
 	case stored.kind == kindStruct && kind == reflect.Struct && !isOnlyText(typ):
 		return recordPlan(stored, typ)

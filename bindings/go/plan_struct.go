@@ -124,7 +124,8 @@ func stepsOf(stored *layout, typ reflect.Type) []step {
 	for _, field := range unmatchedFields(fields, members) {
 		spelling := "any-case"
 		// The agent must not find the member that another field of the struct has taken.
-		if slices.ContainsFunc(members, func(member member) bool { return strings.EqualFold(member.name, field.Name) }) {
+		isAlike := func(member member) bool { return strings.EqualFold(member.name, field.Name) }
+		if field.IsStrict || slices.ContainsFunc(members, isAlike) {
 			spelling = "exact"
 		}
 		stored.noteMissing(field.Name, spelling)
@@ -177,7 +178,9 @@ func fieldNamed(fields []jsonfields.Field, name string) int {
 	if at >= 0 {
 		return at
 	}
-	return slices.IndexFunc(fields, func(field jsonfields.Field) bool { return !field.IsOpaque && strings.EqualFold(field.Name, name) })
+	return slices.IndexFunc(fields, func(field jsonfields.Field) bool {
+		return !field.IsOpaque && !field.IsStrict && strings.EqualFold(field.Name, name)
+	})
 }
 
 // newStep compiles the way to a field of the struct owner, which may lead through embedded structs.

@@ -176,7 +176,7 @@ func (c structCheck) decoder(stored *valueType, typ reflect.Type, place string) 
 		fits = true
 	case typ == reflect.TypeFor[time.Time]():
 		fits = stored.kind == kindText
-	case logicalDecoder(stored, typ) != nil, jsonfields.Implements[json.Unmarshaler](typ),
+	case logicalDecoder(stored, typ) != nil, jsonfields.ReadsJSON(typ),
 		hasText && stored.isStringInJSON():
 		fits = true
 	case formDecoder(stored, typ, form) != nil:

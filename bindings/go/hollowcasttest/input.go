@@ -3,7 +3,6 @@ package hollowcasttest
 import (
 	"bytes"
 	"cmp"
-	"encoding"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"hollowcast"
+	"hollowcast/internal/jsonfields"
 )
 
 const timeKind, durationKind = "timestamp(ns,utc)", "duration(ns)"
@@ -76,7 +76,7 @@ func (in *input) findNative(column string, value reflect.Value) {
 		in.findNative(column, reflect.Zero(typ.Elem()))
 	case typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Interface:
 		in.findNative(column, value.Elem())
-	case hasOwnForm(typ):
+	case jsonfields.IsMarshaler(typ):
 	case value.CanFloat():
 		in.native[column] = fmt.Sprint("Float", typ.Bits())
 	case typ.Kind() == reflect.Slice || typ.Kind() == reflect.Array:
@@ -88,21 +88,12 @@ func (in *input) findNative(column string, value reflect.Value) {
 			in.findNative(in.member(column, fmt.Sprint(key)), member)
 		}
 	case typ.Kind() == reflect.Struct:
-		for at := range typ.NumField() {
-			field := typ.Field(at)
-			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			if field.Anonymous && name == "" && reflect.Indirect(value.Field(at)).Kind() == reflect.Struct {
-				in.findNative(column, value.Field(at))
-			} else if field.IsExported() && name != "-" {
-				in.findNative(in.member(column, cmp.Or(name, field.Name)), value.Field(at))
+		for _, field := range jsonfields.Visible(typ) {
+			if member, err := value.FieldByIndexErr(field.Index); err == nil {
+				in.findNative(in.member(column, field.Name), member)
 			}
 		}
 	}
-}
-
-func hasOwnForm(typ reflect.Type) bool {
-	pointer := reflect.PointerTo(typ)
-	return pointer.Implements(reflect.TypeFor[json.Marshaler]()) || pointer.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
 
 // fit notes the kinds of the columns in a value, and gives times and durations the form and unit of their columns.

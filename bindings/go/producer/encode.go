@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -16,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"hollowcast"
+	"hollowcast/internal/exactjson"
 	"hollowcast/internal/jsonfields"
 )
 
@@ -26,8 +26,6 @@ type output struct {
 	bytes []byte
 	depth int
 }
-
-var errNoUTF8 = errors.New("a string is not valid UTF-8; use []byte for other bytes")
 
 func (out *output) add(text string) { out.bytes = append(out.bytes, text...) }
 
@@ -43,7 +41,7 @@ func (out *output) end(bracket byte) error {
 
 func (out *output) text(text string) error {
 	if !utf8.ValidString(text) {
-		return errNoUTF8
+		return exactjson.ErrNoUTF8
 	}
 	out.add(`"`)
 	from := 0
@@ -158,11 +156,7 @@ func address(out *output, value reflect.Value) error {
 }
 
 func marshalJSON(out *output, value reflect.Value) error {
-	text, err := json.Marshal(value.Addr().Interface())
-	// encoding/json uses this escape only in place of invalid bytes.
-	if !jsonfields.Implements[json.Marshaler](value.Type()) && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), []byte(`\ufffd`)) {
-		return errNoUTF8
-	}
+	text, err := exactjson.Marshal(value.Addr().Interface())
 	return cmp.Or(err, out.set(append(out.bytes, text...)))
 }
 

@@ -64,6 +64,8 @@ func lost(typ reflect.Type, stored []field, name string, hasKeyTags bool) error 
 		case hasKeyTags && tagOf(own.Declared).isKey && (at < 0 || !stored[at].isKey):
 			return invalid("%s.%s is a part of the key, but is unexported, hidden or has the tag json:\"-\"", name, own.Name)
 		case own.IsSkipped:
+		case own.IsRest:
+			return invalid("%s.%s has the option embed, but a stored struct has fixed fields; remove it", name, own.Name)
 		case at < 0:
 			return invalid("%s.%s is the name of several fields; give them different tags json", name, own.Name)
 		case own.IsOpaque && own.Rank == stored[at].Rank:

@@ -66,7 +66,7 @@ func readBack(inner encoder, typ reflect.Type, at place, isJSON bool) encoder {
 
 // readRecordBack decodes each record with methods for JSON. It is stored by its fields, but Decode calls UnmarshalJSON.
 func readRecordBack(inner encoder, record reflect.Type) encoder {
-	if !jsonfields.Implements[json.Marshaler](record) || !jsonfields.Implements[json.Unmarshaler](record) {
+	if !jsonfields.WritesJSON(record) || !jsonfields.ReadsJSON(record) {
 		return inner
 	}
 	return checked(inner, returnsEqual(true, "a record is stored without MarshalJSON, so publish and decode a struct without methods for JSON"))
@@ -120,7 +120,7 @@ func isPlainJSON(value reflect.Value, depth int) bool {
 
 // readsItself tells whether Decode calls a method of a type.
 func readsItself(typ reflect.Type) bool {
-	return jsonfields.Implements[json.Unmarshaler](typ) || jsonfields.Implements[encoding.TextUnmarshaler](typ)
+	return jsonfields.ReadsJSON(typ) || jsonfields.Implements[encoding.TextUnmarshaler](typ)
 }
 
 // mapKeys returns the encoder for the keys of a map. Those with methods for text are read back.

@@ -3,7 +3,6 @@ package producer
 import (
 	"cmp"
 	"encoding"
-	"encoding/json"
 	"fmt"
 	"math/big"
 	"reflect"
@@ -17,7 +16,7 @@ import (
 // writesText tells whether a type without a form is stored by MarshalText, rather than as JSON or by its structure.
 func writesText(typ reflect.Type, at place) bool {
 	return jsonfields.Implements[encoding.TextMarshaler](typ) && at.label != "json" &&
-		(at.label != "" || at.isKey || at.isText || !jsonfields.Implements[json.Marshaler](typ))
+		(at.label != "" || at.isKey || at.isText || !jsonfields.WritesJSON(typ))
 }
 
 // scalarShape returns the shape of a type of another library as a single value. It has no encoder if the type has no

@@ -2,7 +2,6 @@ package producer
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -158,7 +157,7 @@ func (t *table) structure(typ reflect.Type, fields []field, name string, at plac
 	if err := lost(typ, fields, name, at.column == "" && len(t.cycle.keys[typ]) == 0); err != nil {
 		return shape{}, err
 	}
-	if t.unmarshaler == nil && jsonfields.Implements[json.Unmarshaler](typ) {
+	if t.unmarshaler == nil && jsonfields.ReadsJSON(typ) {
 		t.unmarshaler = typ
 		defer func() { t.unmarshaler = nil }()
 	}

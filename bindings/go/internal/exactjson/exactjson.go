@@ -1,15 +1,34 @@
-// Package exactjson reads JSON without rounding the integers that go into interfaces.
+// Package exactjson reads JSON without rounding integers, and writes it without replacing invalid UTF-8.
 package exactjson
 
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
+	"errors"
 	"math/big"
 	"reflect"
 	"strconv"
 
 	"hollowcast/internal/jsonfields"
 )
+
+// ErrNoUTF8 is the error for a string that JSON cannot hold.
+var ErrNoUTF8 = errors.New("a string is not valid UTF-8; use []byte for other bytes")
+
+// Marshal is like [json.Marshal], but returns [ErrNoUTF8] in place of a replacement character.
+func Marshal(value any) ([]byte, error) {
+	text, err := jsonv2.Marshal(value, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false))
+	if err == nil {
+		return text, nil
+	}
+	// That error is not exported, so only a second try tells it from others.
+	if _, err = json.Marshal(value); err == nil {
+		err = ErrNoUTF8
+	}
+	return nil, err
+}
 
 // Unmarshal is like [json.Unmarshal], but an interface gets an integer that a float64 would round as an int64, a uint64
 // or a [json.Number], whichever first holds it.
@@ -40,7 +59,7 @@ func hasLongInteger(text []byte) bool {
 
 // convertNumbers replaces each json.Number that the decoder has put into an interface.
 func convertNumbers(value reflect.Value) {
-	if jsonfields.Implements[json.Unmarshaler](value.Type()) {
+	if jsonfields.ReadsJSON(value.Type()) {
 		return
 	}
 	switch value.Kind() {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,6 +24,8 @@ type Field struct {
 	MayLack, IsQuoted bool
 	// IsSkipped marks a field that encoding/json leaves out, and IsOpaque an embedded value without access.
 	IsSkipped, IsOpaque bool
+	// IsStrict marks a field that reads only its exact name, and IsRest one that takes the names of no other field.
+	IsStrict, IsRest bool
 }
 
 // Visible returns the fields that encoding/json reads and writes, in their order.
@@ -51,7 +54,9 @@ func within(typ reflect.Type, parent Field, outer []reflect.Type) (all []Field) 
 			Declared: declared, Rank: 2*len(outer) - min(len(words[0]), 1), MayLack: parent.MayLack,
 			IsQuoted: slices.Contains(words[1:], "string") && (inner.Kind() <= reflect.Float64 || inner.Kind() == reflect.String),
 		}
-		switch isEmbedded := declared.Anonymous && inner.Kind() == reflect.Struct; {
+		own.IsStrict = slices.Contains(words[1:], "case:strict")
+		hasEmbed := declared.IsExported() && words[0] == "" && slices.Contains(words[1:], "embed")
+		switch isEmbedded := (declared.Anonymous || hasEmbed) && inner.Kind() == reflect.Struct; {
 		case declared.Tag.Get("json") == "-" || !isEmbedded && !declared.IsExported():
 			own.Name, own.IsSkipped = declared.Name, true
 		case isEmbedded && IsMarshaler(inner) && (words[0] == "" && HidesAll(inner) || words[0] != "" && !declared.IsExported()):
@@ -60,6 +65,8 @@ func within(typ reflect.Type, parent Field, outer []reflect.Type) (all []Field) 
 			own.MayLack = own.MayLack || own.Type.Kind() == reflect.Pointer
 			all = append(all, within(inner, own, append(outer, typ))...)
 			continue
+		case hasEmbed:
+			own.IsRest = inner.Kind() == reflect.Map || inner == reflect.TypeFor[json.RawMessage]()
 		}
 		all = append(all, own)
 	}
@@ -86,5 +93,17 @@ func Implements[I any](typ reflect.Type) bool {
 
 // IsMarshaler tells whether encoding/json lets a type write itself.
 func IsMarshaler(typ reflect.Type) bool {
-	return Implements[json.Marshaler](typ) || Implements[encoding.TextMarshaler](typ)
+	return WritesJSON(typ) || Implements[encoding.TextMarshaler](typ)
+}
+
+// WritesJSON tells whether a type has a method that writes its JSON. A [json.Number] counts as a plain text.
+func WritesJSON(typ reflect.Type) bool {
+	return Implements[json.Marshaler](typ) ||
+		Implements[jsonv2.MarshalerTo](typ) && typ != reflect.TypeFor[json.Number]()
+}
+
+// ReadsJSON is the counterpart of [WritesJSON].
+func ReadsJSON(typ reflect.Type) bool {
+	return Implements[json.Unmarshaler](typ) ||
+		Implements[jsonv2.UnmarshalerFrom](typ) && typ != reflect.TypeFor[json.Number]()
 }

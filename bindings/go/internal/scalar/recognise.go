@@ -122,6 +122,8 @@ func (t trial) read(pointer reflect.Value) (single any, asJSON string) {
 	}
 	if own, ok := pointer.Interface().(json.Marshaler); ok {
 		succeeds(func() error { text, err := own.MarshalJSON(); asJSON = string(text); return err })
+	} else if jsonfields.WritesJSON(t.typ) {
+		succeeds(func() error { text, err := json.Marshal(pointer.Interface()); asJSON = string(text); return err })
 	}
 	return single, asJSON
 }
