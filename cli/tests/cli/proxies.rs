@@ -54,13 +54,14 @@ mod busy {
     #[test]
     fn a_variable_that_is_no_url_is_refused() {
         let server = format!("http://{}", failing(400));
+        let mirror = format!("{server}/airports");
         let variables = [
             ("AZURE_STORAGE_ENDPOINT", server.as_str()),
             ("AZURE_STORAGE_ACCOUNT_NAME", "account"),
             ("AZURE_STORAGE_ACCOUNT_KEY", "ZHVtbXk="),
             ("http_proxy", "http://ada:open sesame@127.0.0.1:1"),
         ];
-        for url in std::iter::once(server.as_str()).chain(cfg!(feature = "azure").then_some("az://b/d")) {
+        for url in std::iter::once(mirror.as_str()).chain(cfg!(feature = "azure").then_some("az://b/d")) {
             let output = output_with("http_proxy is not the URL of a proxy", &[url], &variables);
             assert!(!output.contains("sesame"), "{output}");
         }

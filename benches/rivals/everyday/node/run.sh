@@ -8,7 +8,7 @@ build=$(realpath "$1")
 shift
 
 if [ ! -d "$build/node_modules/lmdb" ]; then
-    npm install --prefix "$build" --silent --no-audit lmdb@3.5.9 >&2
+    npm install --prefix "$build" --silent --no-audit lmdb@3.5.12 >&2
 fi
 for folder in "$@"; do
     NODE_PATH=$build/node_modules node "$here/everyday.js" "$build" "$folder"

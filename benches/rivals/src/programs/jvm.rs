@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use super::process::Process;
 use crate::cost;
 
-pub(super) const JDK: &str = "a JDK 17 or newer";
+pub(super) const JDK: &str = "a JDK 25 or newer";
 /// The options that all Java processes share.
 pub(super) const COLLECTOR: [&str; 2] = ["-XX:+AlwaysPreTouch", "-XX:+UseParallelGC"];
 const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/java");

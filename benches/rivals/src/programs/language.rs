@@ -43,7 +43,7 @@ impl Language {
                 let mut go = Command::new("go");
                 go.current_dir(bindings.join("go")).args(["run", "./internal/rivals"]);
                 go.env("HOLLOWCAST_PROGRAM", absolute(agent)?);
-                Ok((go, "Go 1.24 or newer"))
+                Ok((go, "Go 1.27 or newer"))
             }
             Self::Java { agent } => {
                 let source = bindings.join("java/src/test/java/hollowcast/Rivals.java");
@@ -55,7 +55,7 @@ impl Language {
                 let mut node = Command::new("node");
                 node.arg("--expose-gc").arg(bindings.join("node/benches/rivals.mjs"));
                 node.env("HOLLOWCAST_ADDON", absolute(addon)?);
-                Ok((node, "Node.js 20 or newer"))
+                Ok((node, "Node.js 26 or newer"))
             }
         }
     }
