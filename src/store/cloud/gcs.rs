@@ -51,7 +51,8 @@ pub(super) fn open(name: &str, options: &[(&str, &str)]) -> Result<Bucket, Store
 }
 
 fn connect(name: &str, settings: &Settings<Key>) -> object_store::Result<Bucket> {
-    let (mut builder, mut options) = (Builder::new(), ClientOptions::new());
+    // Objects are deleted one by one, and not every server has the request for several.
+    let (mut builder, mut options) = (Builder::new().with_disable_bulk_delete(true), ClientOptions::new());
     for (key, setting) in settings.iter().filter(|(key, _)| !CREDENTIALS.contains(key)) {
         builder = builder.with_config(*key, &setting.value);
         if let Key::Client(key) = key {
