@@ -94,7 +94,7 @@ impl Profile {
     /// The files for the SDK's provider, with the settings that it can be given in no other way.
     pub(super) fn files_for_provider(&self, sts_endpoint: &str) -> EnvConfigFiles {
         let (name, services) = (self.name(), self.sections.get("services").unwrap_or("hollowcast"));
-        // The provider knows neither FIPS nor dual-stack.
+        // The provider would refuse a custom endpoint beside FIPS or dual-stack, where that endpoint should win.
         let mut added = format!(
             "[profile {name}]\nservices = {services}\n[services {services}]\nsts =\n endpoint_url = {sts_endpoint}\n"
         );

@@ -32,7 +32,6 @@ use crate::store::cloud::login_client::{LoginClient, RequestError, causes};
 use crate::store::cloud::settings::Setting;
 use crate::store::failure::how_to_log_in;
 use crate::store::login::LoginError;
-use crate::tasks::catch;
 
 const NO_ANSWER: &str = "there are no credentials; set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; in a \
     container on EC2, raise the instance's hop limit to 2";
@@ -148,6 +147,9 @@ impl<'a> Sdk<'a> {
         ProviderConfig::without_region()
             .with_region(Some(Region::new(hosts::region(&self.login.settings).to_owned())))
             .with_retry_config(RetryConfig::disabled())
+            // The endpoint that we pass reflects these settings, and the SDK refuses to combine them with one.
+            .with_use_fips(Some(false))
+            .with_use_dual_stack(Some(false))
             .with_http_client(self.http_client(service))
     }
 
@@ -166,11 +168,7 @@ impl<'a> Sdk<'a> {
         &self,
         call: impl Future<Output = Result<T, E>>,
     ) -> Result<T, LoginError> {
-        // The SDK panics if it signs a request for a role with such a key.
-        let ended = catch("login", call).with_subscriber(SILENT.clone()).await.map_err(|panic| {
-            LoginError::new(format!("{panic}; check that the access key of its source has no line break"))
-        })?;
-        ended.map_err(|error| {
+        call.with_subscriber(SILENT.clone()).await.map_err(|error| {
             self.last_failure.load().as_deref().cloned().unwrap_or_else(|| LoginError::new(reason(&error)))
         })
     }
@@ -193,7 +191,7 @@ fn reason(error: &(dyn Error + 'static)) -> String {
     } else if reason.contains("provider was not enabled") {
         "its source_profile or credential_source leads to no credentials; name one that has some".to_owned()
     } else if reason.contains("header value") {
-        "the token of the container is not valid; remove the line break at its end".to_owned()
+        "an access key or a container's token is not valid; check that it has no line break".to_owned()
     } else {
         reason
     }
