@@ -16,7 +16,7 @@ use openssl::ssl::{
     SslVersion,
 };
 use openssl::x509::store::{X509Lookup, X509Store, X509StoreBuilder};
-use openssl::x509::verify::X509VerifyFlags;
+use openssl::x509::verify::{X509CheckFlags, X509VerifyFlags};
 use openssl::x509::{X509, X509Ref, X509VerifyResult};
 use postgres_protocol::message::frontend;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
@@ -111,6 +111,8 @@ impl TlsOptions {
         if let Some(authorities) = self.authorities()? {
             context.set_cert_store(authorities);
             context.set_verify(SslVerifyMode::PEER);
+            // `names` accepts a common name. Without this flag, OpenSSL 4 exempts it from an authority's constraints.
+            context.verify_param_mut().set_hostflags(X509CheckFlags::ALWAYS_CHECK_SUBJECT);
         }
         self.add_client_certificate(&mut context)?;
         Ok(context.build())
