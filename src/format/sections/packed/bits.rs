@@ -61,6 +61,15 @@ impl BitWriter {
         (self.rest, self.rest_bits) = (word >> (bits / 8 * 8), bits % 8);
     }
 
+    /// Appends the numbers of tokens, four at a time. Each must fit into `width` bits, which are at most 14.
+    #[inline(always)]
+    pub(super) fn put_tokens(&mut self, numbers: &[u16], width: u32) {
+        for group in numbers.chunks(4) {
+            let value = group.iter().rfold(0, |later, number| later << width | u64::from(*number));
+            self.put(value, width * group.len() as u32);
+        }
+    }
+
     /// As [`BitWriter::put`], for a width of 32 to 64.
     pub(super) fn put_wide(&mut self, value: u64, width: u32) {
         self.put(low(value, 32), 32);

@@ -1,6 +1,7 @@
 //! Learns the tables of all fields from a sample of rows.
 
 use std::collections::VecDeque;
+use std::iter::repeat_n;
 use std::rc::Rc;
 
 use hashbrown::HashMap;
@@ -22,6 +23,8 @@ const SAMPLE_WORDS: usize = 1 << 21;
 /// The most pointers of a field, and the most values of a data word, that are looked at.
 const SAMPLE_POINTERS: usize = 1 << 14;
 const SAMPLE_NUMBERS: usize = 1 << 12;
+/// About the most texts of a field that are cut to learn their numbers of tokens. Each stands for those after it.
+const SAMPLE_LENGTHS: usize = 1 << 11;
 /// The most pointers of the fields that are learnt together.
 const BATCH_POINTERS: usize = 200_000;
 /// Deeper values stay verbatim.
@@ -147,15 +150,20 @@ impl<'a> Model<'a> {
         tokens: (Rc<Tokens>, usize),
     ) -> Result<(), StaysPlain> {
         let (mut objects, mut numbers) = (Vec::new(), Vec::new());
-        headers.reserve_exact(pointers.nulls + others.len());
+        let (step, mut texts) = (others.len() / SAMPLE_LENGTHS + 1, 0_usize);
+        headers.reserve_exact(pointers.nulls + others.len() + step);
         headers.resize(headers.len() + pointers.nulls, header::NULL);
         for at in others {
             give_way();
             match Value::at(self.plain, at as usize)? {
                 Value::Null => headers.push(header::NULL),
                 Value::Bytes(kind, text) => {
-                    headers
-                        .extend(tokens.0.cut(text, &mut numbers).map(|cut| header::of(kind, cut.len(), 0)));
+                    if texts.is_multiple_of(step)
+                        && let Some(cut) = tokens.0.cut(text, &mut numbers)
+                    {
+                        headers.extend(repeat_n(header::of(kind, cut.len(), 0), step));
+                    }
+                    texts += 1;
                 }
                 Value::Object(header, elements) => {
                     self.spend(elements.words())?;

@@ -151,8 +151,7 @@ impl<'a> RowPacker<'a> {
             {
                 self.spend((bytes.len() + usize::from(kind == header::TEXT)).div_ceil(8))?;
                 field.header.put(header::of(kind, self.tokens.len(), 0), &mut self.bits);
-                let width = field.tokens.bits();
-                self.tokens.iter().for_each(|number| self.bits.put((*number).into(), width));
+                self.bits.put_tokens(&self.tokens, field.tokens.bits());
                 Ok(())
             }
             Value::Object(word, elements)

@@ -9,6 +9,7 @@ use hashbrown::HashMap;
 
 use super::MAX_TOKEN_BITS;
 use super::bits::{low, width_of};
+use crate::segment::prefetch;
 use crate::workers::give_way;
 
 const LONGEST: usize = 7;
@@ -20,6 +21,8 @@ const PROVEN_BYTES: u64 = 4;
 const COMPARED_BYTES: usize = 16 << 10;
 /// Longer texts are sampled in pieces.
 const PIECE_BYTES: usize = 256;
+/// The sampled texts lie far apart, so each is prefetched this many texts before it is cut.
+const TEXTS_AHEAD: usize = 8;
 /// The places of the filter, which is then wrong about one in 40 searches. The hash table has half as many.
 const PLACES_A_TOKEN: usize = 8;
 const HASH_BITS: u32 = u16::BITS;
@@ -52,22 +55,25 @@ impl Tokens {
         let total: usize = texts.iter().map(|text| text.len()).sum();
         let affordable = 1 << affordable.max(1).ilog2().min(MAX_TOKEN_BITS);
         // A text with a byte that is no token stays verbatim. A large table has room for all bytes.
-        let mut is_seen = [affordable >= 2048; 256];
-        texts.iter().copied().flatten().for_each(|byte| is_seen[usize::from(*byte)] = true);
+        let is_large = affordable >= 2048;
+        let mut is_seen = [is_large; 256];
+        if !is_large {
+            texts.iter().copied().flatten().for_each(|byte| is_seen[usize::from(*byte)] = true);
+        }
         let singles: Vec<u64> =
             (0..256).filter(|byte| is_seen[*byte as usize]).map(|byte| token(byte, 1)).collect();
         let room = singles.len().next_power_of_two().max(affordable);
         let mut tokens = Self::new(singles.clone());
         for (round, bytes) in ROUND_BYTES_A_TOKEN.map(|bytes| bytes * room).into_iter().enumerate() {
-            let step = total / bytes + 1;
-            let best = tokens.best(sample(texts, step, round), 4 * bytes, room - singles.len(), pairs);
+            let pieces: Vec<_> = sample(texts, total / bytes + 1, round).collect();
+            let best = tokens.best(&pieces, 4 * bytes, room - singles.len(), pairs);
             tokens = Self::new(singles.iter().copied().chain(best).collect());
         }
         // Narrower numbers can save more than the rarer tokens do. Random bytes are shortest as single bytes.
-        let pieces = sample(texts, total / COMPARED_BYTES + 1, 0);
+        let pieces: Vec<_> = sample(texts, total / COMPARED_BYTES + 1, 0).collect();
         let mut numbers = Vec::new();
         let bits = |tokens: &Self| {
-            let counts = pieces.clone().map(|piece| tokens.cut(piece, &mut numbers).map_or(0, <[u16]>::len));
+            let counts = pieces.iter().map(|piece| tokens.cut(piece, &mut numbers).map_or(0, <[u16]>::len));
             counts.sum::<usize>() * tokens.bits() as usize
         };
         let half = Self::new(tokens.words[..singles.len().max((1 << tokens.bits()) / 2)].to_vec());
@@ -95,16 +101,20 @@ impl Tokens {
     }
 
     /// Returns up to `count` candidates for the next round, the best first. Stops after about `most_bytes` bytes.
-    fn best<'t>(
+    fn best(
         &self,
-        texts: impl Iterator<Item = &'t [u8]>,
+        texts: &[&[u8]],
         most_bytes: usize,
         count: usize,
         Pairs { all: pairs, counts }: &mut Pairs,
     ) -> Vec<u64> {
         let (mut uses, mut read) = (vec![0_u32; self.words.len()], 0);
-        for text in texts {
+        for (index, text) in texts.iter().enumerate() {
             give_way();
+            if let Some([first, .., last]) = texts.get(index + TEXTS_AHEAD) {
+                prefetch(first);
+                prefetch(last);
+            }
             let mut before = (0, 0);
             self.for_each_token(text, |number, bytes, length| {
                 uses[usize::from(number)] += 1;
@@ -218,10 +228,11 @@ impl Tokens {
 /// Returns one of every `step` pieces of `texts`.
 ///
 /// The pieces are counted within each text. One count across texts of equal length could meet only their short ends.
-fn sample<'t>(texts: &'t [&[u8]], step: usize, round: usize) -> impl Iterator<Item = &'t [u8]> + Clone {
-    texts.iter().filter(|text| !text.is_empty()).enumerate().flat_map(move |(number, text)| {
-        text.chunks(PIECE_BYTES).skip((round + step - number % step) % step).step_by(step)
-    })
+fn sample<'t>(texts: &'t [&[u8]], step: usize, round: usize) -> impl Iterator<Item = &'t [u8]> {
+    let firsts = (0..step).rev().cycle().skip(step - 1 - round % step);
+    let texts = texts.iter().filter(|text| !text.is_empty()).zip(firsts);
+    let sampled = texts.filter_map(|(text, first)| text.get(first.saturating_mul(PIECE_BYTES)..));
+    sampled.flat_map(move |text| text.chunks(PIECE_BYTES).step_by(step))
 }
 
 /// Returns the token of the first `length` of `bytes`.

@@ -1,6 +1,6 @@
 //! Writes a packed section.
 
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufWriter, Cursor, Write};
 use std::sync::Arc;
 
 use super::bits::{BitWriter, width_of};
@@ -9,7 +9,7 @@ use super::reader::directory_words;
 use super::row_packer::RowPacker;
 use super::{BLOCK_SLOTS, FORMAT, HEAD_WORDS, PackError, PackedRows, ROOT, StaysPlain};
 use crate::format::sections::shard::ShardRows;
-use crate::segment::Segment;
+use crate::segment::{Segment, WordBuffer};
 use crate::workers::give_way;
 
 /// The start of each row is kept in memory until the end.
@@ -72,12 +72,13 @@ pub fn pack(plain: &[u64], out: &mut dyn Write) -> Result<[u8; HEAD_BYTES], Pack
 
 /// As [`pack`], into memory. The caller must [verify](PackedRows::verify) the result.
 pub(crate) fn pack_in_memory(plain: &[u64]) -> Result<PackedRows, PackError> {
-    // Few sections outgrow this, and the unused part takes no memory.
-    let mut bytes = Vec::with_capacity(size_of_val(plain) / 2);
-    let head = pack(plain, &mut bytes)?;
-    bytes[..HEAD_BYTES].copy_from_slice(&head);
-    let framed: Vec<u64> = bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
-    let segment = Segment::heap(framed, bytes.len() as u64).map_err(|_| StaysPlain::Irregular)?;
+    // The unused part takes no memory.
+    let mut framed = WordBuffer::zeroed(most_bytes(plain) / 8)?;
+    let mut out = Cursor::new(bytemuck::cast_slice_mut(&mut framed));
+    let head = pack(plain, &mut out)?;
+    let bytes = out.position();
+    out.into_inner()[..HEAD_BYTES].copy_from_slice(&head);
+    let segment = Segment::heap(framed, bytes).map_err(|_| StaysPlain::Irregular)?;
     Ok(PackedRows::open(Arc::new(segment)).map_err(|_| StaysPlain::Irregular)?)
 }
 
@@ -98,6 +99,11 @@ pub fn estimate(plain: &[u64]) -> Result<u64, StaysPlain> {
     let bytes = slots.map(|slot| row_packer.pack(slot)).sum::<Result<usize, _>>()?;
     let offset_bits = width_of((bytes * BLOCK_SLOTS / count) as u64);
     Ok(packer.section_bytes(bytes * populated.count(plain) as usize / count, offset_bits)? as u64)
+}
+
+/// Returns the largest size of a packed section, with its frame, that is worth having instead of `plain`.
+fn most_bytes(plain: &[u64]) -> usize {
+    SMALL_BYTES.max(size_of_val(plain) / 4 * 3)
 }
 
 /// Returns the words of the area `rows`, with its padding.
@@ -130,8 +136,8 @@ impl<'a> Packer<'a> {
     fn section_bytes(&self, row_bytes: usize, offset_bits: u32) -> Result<usize, StaysPlain> {
         let directory: usize = directory_words(self.shard.rows.len() as usize, offset_bits).iter().sum();
         let words = self.model.fields.len() + self.model.tables.len() + rows_words(row_bytes) + directory;
-        let (bytes, limit) = (HEAD_BYTES + 8 * words, SMALL_BYTES.max(size_of_val(self.plain) / 4 * 3));
-        if bytes <= limit { Ok(bytes) } else { Err(StaysPlain::SavesTooLittle) }
+        let bytes = HEAD_BYTES + 8 * words;
+        if bytes <= most_bytes(self.plain) { Ok(bytes) } else { Err(StaysPlain::SavesTooLittle) }
     }
 
     fn write_directory(
