@@ -1,7 +1,6 @@
 //! Memory statistics of a state.
 
-use std::collections::HashSet;
-
+use hashbrown::HashSet;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::format::sections::packed::estimate;
