@@ -51,7 +51,7 @@ func (r Record) Map() map[string]any {
 		defer buffer.release()
 		r = r.Unpack(buffer)
 	}
-	fields := map[string]any{}
+	fields := make(map[string]any, r.countValues())
 	for _, field := range r.layout.slots {
 		value := r.read(field)
 		if value.IsNull() {
@@ -69,6 +69,16 @@ func (r Record) Map() map[string]any {
 		group[field.steps[last]] = value.Any()
 	}
 	return fields
+}
+
+// countValues returns the number of fields that are not null. Counting them takes less time than growing a map.
+func (r Record) countValues() (count int) {
+	for _, field := range r.layout.slots {
+		if !r.read(field).IsNull() {
+			count++
+		}
+	}
+	return count
 }
 
 // MarshalJSON writes [Record.Map] as JSON.
