@@ -44,24 +44,12 @@ has_compiled_code() {
 
 # Sets TARGET, the platform, and the triples of Rust for programs and libraries. A native build has no triples.
 choose_target() {
-    fallback='' program_triple='' library_triple=''
-    if [ -z "$TARGET" ] && [[ $host =~ ^linux-(x86_64|aarch64)$ ]] && has_compiled_code; then
-        if [ -n "${HOLLOWCAST_PROGRAM:-}${HOLLOWCAST_KV_PROGRAM:-}${HOLLOWCAST_EXTENSION:-}${HOLLOWCAST_ADDON:-}" ]; then
-            fallback="you have named built files, but no TARGET"
-        elif has_rust_target "${host#*-}-unknown-linux-musl" && scripts/servers.sh zig; then
-            TARGET=$host
-        else
-            fallback="Zig or Rust's target for static programs is missing"
-        fi
-    fi
+    local built=${HOLLOWCAST_PROGRAM:-}${HOLLOWCAST_KV_PROGRAM:-}${HOLLOWCAST_EXTENSION:-}${HOLLOWCAST_ADDON:-}
+    program_triple='' library_triple=''
+    if [[ -z $TARGET && -z $built && $host =~ ^linux-(x86_64|aarch64)$ ]] && has_compiled_code; then TARGET=$host; fi
     [ "${TARGET:=native}" != native ] || return 0
     [[ $host == linux-* ]] || fail "TARGET=$TARGET can only be built on Linux; use a container, or leave TARGET out"
     platform=$TARGET program_triple=${TARGET#*-}-unknown-linux-musl library_triple=${TARGET#*-}-unknown-linux-gnu
-}
-
-warn_of_fallback() {
-    [ -z "$fallback" ] || echo "warning: this is a build for this machine (TARGET=native), because $fallback." \
-        "The packages may need its glibc, and then do not run in Alpine or distroless static; see docs/install.md" >&2
 }
 
 # provide PACKAGES VARIABLE FILE CRATE TRIPLE: sets a variable to the absolute path of a file that these packages contain.
@@ -171,7 +159,6 @@ write_checksums() (
 
 check_settings
 choose_target
-warn_of_fallback
 crates='' provided='' suffix=so
 [[ $platform != macos-* ]] || suffix=dylib
 provide "archive java" HOLLOWCAST_PROGRAM hollowcast hollowcast-cli "$program_triple"
@@ -198,4 +185,3 @@ done
 write_checksums
 echo "== the packages of $VERSION for $platform are in $dist; \`make test-dist\` tries them"
 ls "$dist"
-warn_of_fallback
