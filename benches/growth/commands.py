@@ -6,7 +6,7 @@ from host import Cost, Costs, Host
 from inputs import TYPE, Size, key, write_merge, write_release
 
 OF_TYPE = ("--type", TYPE)
-# Short commands run this often, and the fastest run counts.
+# Commands that change nothing, and the probes, run this often, and the fastest run counts.
 RUNS = 3
 FORMATS = {"JSON Lines": "jsonl", "CSV": "csv", "Parquet": "parquet"}
 # `publish` refuses much wider objects.
@@ -57,8 +57,8 @@ def measure(host: Host, size: Size) -> Costs:
         "schema": fastest("schema"),
         "status": fastest("status"),
         "log": fastest("log"),
-        "stats": host.run("stats"),
-        "verify": host.run("verify"),
+        "stats": fastest("stats"),
+        "verify": fastest("verify"),
         "mirror": host.run("mirror", str(host.folder / "mirror" / host.dataset)),
         "retain": fastest("retain", "--keep=1", "--max-age=0s", "--dry-run"),
         "delete one record": host.run("delete", key(2), *OF_TYPE),

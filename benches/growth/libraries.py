@@ -10,7 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from commands import change_one
+from commands import RUNS, change_one
 from host import Cost, Costs, Host
 
 PROBES = Path(__file__).resolve().parent / "probes"
@@ -64,7 +64,9 @@ def run_probe(host: Host, language: str, command: list[str], stock: int) -> Cost
 
 
 def measure(host: Host, language: str, probe: list[str], calls: int) -> Costs:
-    """Runs a probe on a new host, and then again on the same one. Each run adds a version."""
-    first, second = (run_probe(host, language, [*probe, host.url, str(calls)], stock) for stock in (0, 1))
-    starts = {"start on a new host": first["start"], "restart": second.pop("start")}
-    return starts | second
+    """Runs a probe on a new host, and then several times on the same one. Each run adds a version."""
+    command = [*probe, host.url, str(calls)]
+    first, *later = (run_probe(host, language, command, stock) for stock in range(1 + RUNS))
+    fastest = {feature: Cost(min(run[feature].seconds for run in later)) for feature in first}
+    starts = {"start on a new host": first["start"], "restart": fastest.pop("start")}
+    return starts | fastest
