@@ -56,6 +56,7 @@ mod loads;
 mod long_lives;
 mod lookups;
 mod mirrors;
+mod missing_members;
 mod mistakes;
 mod mounts;
 mod names;

@@ -116,7 +116,32 @@ impl LossCheck<'_> {
         if refused.is_empty() { Ok(()) } else { Err(refusal(input, &refused, new, &stored)) }
     }
 
-    /// Returns a note on each field that gets an invented value, because some objects of JSON leave it out.
+    /// Refuses JSON whose objects leave out a member that would read as zero, although the program that has declared it may have another default.
+    pub(super) fn refuse_zeroed(self, input: &TypeInput, schema: &Schema) -> Result<()> {
+        let Some(records) = input.records.get().filter(|_| input.is_json()) else { return Ok(()) };
+        let (differences, content) = (Differences::of(records, schema, &input.name), self.options.content);
+        let (lost, key) = (differences.lacking(|_| true), input.key_or_known(Some(schema)));
+        // A field that the version does not fill reads as null. A merge cannot lose a field within a list.
+        let is_null = |field: &String| {
+            content != Content::Merges && lost.contains(field)
+                || content != Content::Complete && self.remembered.unfilled.contains(&input.name, field)
+        };
+        let is_refused = |zeroed: &&Zeroed| {
+            // A merge keeps the stored values, except in the lists that it replaces.
+            let is_kept = content == Content::Merges && !zeroed.column.contains("[]");
+            // The error about a missing key names the line.
+            !(is_kept
+                || key.contains(&zeroed.column)
+                || zeroed.fields.iter().all(is_null)
+                || zeroed.is_default(schema))
+        };
+        let Some(zeroed) = differences.zeroed.iter().find(is_refused) else { return Ok(()) };
+        let (files, facts) = (input.file_names().join(", "), zeroed.describe(&input.name));
+        let may_merge = content != Content::Complete && !zeroed.column.contains("[]");
+        Err(Mismatch::MissingMember { files, facts, may_merge }.into())
+    }
+
+    /// Returns a note on each field that is stored as zero, because some objects of JSON leave it out.
     pub(super) fn zeroed_notes(self, input: &TypeInput, schema: &Schema) -> Vec<String> {
         // A merge keeps the stored values.
         let applies = input.is_json() && self.options.content != Content::Merges;
@@ -127,15 +152,9 @@ impl LossCheck<'_> {
             // A lost column, or a change that lacks one, is refused unless the user has allowed it.
             false => zeroed.given.count > 0 && self.options.content == Content::Complete,
         };
-        let note = |Zeroed { column, is_nested, given, value, .. }: &Zeroed| {
-            format!(
-                "the member {column} of {} is missing in {} of {} {}, and is stored as {value} there, because its \
-                 field cannot be null",
-                input.name,
-                given.all - given.count,
-                given.all,
-                if *is_nested { "objects" } else { "records" }
-            )
+        let note = |zeroed: &Zeroed| {
+            let (facts, value) = (zeroed.describe(&input.name), zeroed.value);
+            format!("{facts}, and is stored as {value} there, because its field cannot be null")
         };
         Differences::of(records, schema, &input.name).zeroed.iter().filter(needs_note).map(note).collect()
     }

@@ -38,10 +38,28 @@ pub(super) struct Zeroed {
     /// Its stored fields, as in [`StoredField::name`].
     pub(super) fields: Vec<String>,
     pub(super) is_nested: bool,
+    /// The struct that has the field.
+    pub(super) owner: StructIndex,
     /// The objects that have the member.
     pub(super) given: Share,
     /// What the others read as.
     pub(super) value: &'static str,
+}
+
+impl Zeroed {
+    /// Says how many objects of a type lack the member.
+    pub(super) fn describe(&self, type_name: &str) -> String {
+        let Share { count, all } = self.given;
+        let objects = if self.is_nested { "objects" } else { "records" };
+        format!("the member {} of {type_name} is missing in {} of {all} {objects}", self.column, all - count)
+    }
+
+    /// Tells whether zero is the default. Cap'n Proto says so, but a class or struct keeps its defaults to itself.
+    pub(super) fn is_default(&self, schema: &Schema) -> bool {
+        // Only the compiler of Cap'n Proto gives a struct an id of its own.
+        let name = &schema.structure(self.owner).name;
+        schema.to_declaration().structs.iter().any(|it| it.name == *name && it.id.is_some())
+    }
 }
 
 /// `count` of `all` records or nested objects have a member.
@@ -119,7 +137,14 @@ impl Search<'_> {
             let shape = members.remove(name);
             if let Some((value, given)) = zero_value(field).zip(partial_share(shape, object)) {
                 let (column, is_nested) = (format!("{prefix}{name}"), !prefix.is_empty());
-                self.found.zeroed.push(Zeroed { column, fields: names.clone(), is_nested, given, value });
+                self.found.zeroed.push(Zeroed {
+                    column,
+                    fields: names.clone(),
+                    is_nested,
+                    owner,
+                    given,
+                    value,
+                });
             }
             let Some(shape) = shape else {
                 if field.discriminant.is_none() && !names.is_empty() {
