@@ -43,7 +43,7 @@ They are whole volumes, because Kubernetes does not update a subPath in a runnin
 {{- $http = merge (deepCopy ($reader.config.http | default dict)) $http -}}
 {{- /* Prometheus asks for the address of a pod, which no certificate names, and it has no token. */ -}}
 {{- if and (or ($http.tls).certificate $http.tokens_file) (not $http.operations_listen) -}}{{- $_ := set $http "operations_listen" "0.0.0.0:9090" -}}{{- end -}}
-{{- if $http.hosts -}}
+{{- if or $http.hosts $http.allow_anonymous -}}
 {{- $names := list (include "hollowcast.serviceName" (list . "reader")) -}}
 {{- $readers := include "hollowcast.readers" . -}}
 {{- $parts := include "hollowcast.serviceName" (list . "parts") -}}
@@ -55,7 +55,7 @@ They are whole volumes, because Kubernetes does not update a subPath in a runnin
 {{- $inCluster := printf "%s.%s" . $.Release.Namespace -}}
 {{- $own = concat $own (list . $inCluster (print $inCluster ".svc") (print $inCluster ".svc.cluster.local")) -}}
 {{- end -}}
-{{- $_ := set $http "hosts" (concat $http.hosts $own (list .Values.ingress.host) | compact | uniq) -}}
+{{- $_ := set $http "hosts" (concat ($http.hosts | default list) $own (list .Values.ingress.host) | compact | uniq) -}}
 {{- end -}}
 {{- toYaml $http -}}
 {{- end -}}

@@ -334,6 +334,9 @@ class Access(unittest.TestCase):
         self.assertLessEqual(wanted, set(self.http("guarded")["hosts"]))
         self.assertNotIn("hosts", self.http("ingress"))
 
+    def test_anonymous_readers_know_the_names_of_their_service(self):
+        self.assertIn("minimal-hollowcast-reader.default", self.http("minimal")["hosts"])
+
     def test_probes_go_where_monitoring_listens(self):
         for release, port in ("guarded", 9090), ("tokens", 9090), ("monitored", 9090), ("minimal", 8080):
             http, container = self.http(release), pod(release, "reader")["spec"]["containers"][0]

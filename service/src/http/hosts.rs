@@ -1,7 +1,8 @@
 //! The names under which the service answers.
 //!
 //! Any web site can point its own name at the address of a service, and read the answers through a visitor's browser (DNS rebinding). Such a request has
-//! the name of that site in `Host`.
+//! the name of that site in `Host`. Nothing else gives it away: over plain HTTP, browsers send no `Sec-Fetch-*`, a GET of the same origin has no `Origin`,
+//! and a script may set `User-Agent`.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -17,13 +18,19 @@ use axum::middleware::{Next, from_fn};
 use super::{ErrorAnswer, Guard, Shortcut};
 use crate::configuration::ConfigurationError;
 
-/// The names of `http.hosts`. Addresses and `localhost` need not be listed, so the default admits only those.
-#[derive(Clone, Default)]
-pub(crate) struct Hosts(Arc<[String]>);
+/// The last labels of names that no web site can register. Kubernetes uses the last two.
+const PRIVATE_DOMAINS: [&str; 4] = ["internal", "localhost", "local", "svc"];
+
+/// The names of `http.hosts`. Addresses and `localhost` need not be listed.
+#[derive(Clone)]
+pub(crate) struct Hosts {
+    names: Arc<[String]>,
+    /// Whether names without a dot, and those in private domains, need not be listed either.
+    admits_private: bool,
+}
 
 impl Hosts {
-    /// Returns `None` if there are no names.
-    pub(crate) fn new(names: &[String]) -> Result<Option<Self>, ConfigurationError> {
+    pub(crate) fn new(names: &[String], admits_private: bool) -> Result<Self, ConfigurationError> {
         let is_letter = |letter: char| letter.is_ascii_alphanumeric() || "-._".contains(letter);
         let is_name = |name: &str| is_address(name) || (!name.is_empty() && name.chars().all(is_letter));
         if let Some(wrong) = names.iter().find(|name| !is_name(name)) {
@@ -32,8 +39,8 @@ impl Hosts {
             );
             return Err(ConfigurationError::new("http.hosts", reason));
         }
-        let names: Arc<[String]> = names.iter().map(|name| name.trim_end_matches('.').to_owned()).collect();
-        Ok((!names.is_empty()).then_some(Self(names)))
+        let names = names.iter().map(|name| name.trim_end_matches('.').to_owned()).collect();
+        Ok(Self { names, admits_private })
     }
 
     /// Answers requests for other names with status 421.
@@ -68,10 +75,17 @@ impl Hosts {
 
     fn has(&self, authority: &Authority) -> bool {
         let host = authority.host().trim_end_matches('.');
-        let mut names = self.0.iter().map(String::as_str).chain(["localhost"]);
+        let mut names = self.names.iter().map(String::as_str).chain(["localhost"]);
         !authority.as_str().contains('@')
-            && (names.any(|name| name.eq_ignore_ascii_case(host)) || is_address(host))
+            && (names.any(|name| name.eq_ignore_ascii_case(host))
+                || is_address(host)
+                || self.admits_private && is_private(host))
     }
+}
+
+fn is_private(host: &str) -> bool {
+    host.rsplit_once('.')
+        .is_none_or(|(_, last)| PRIVATE_DOMAINS.iter().any(|domain| domain.eq_ignore_ascii_case(last)))
 }
 
 fn is_address(host: &str) -> bool {

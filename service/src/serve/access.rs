@@ -60,19 +60,24 @@ impl AccessConfiguration {
         Err(ConfigurationError::new("http.listen", reason))
     }
 
+    /// Returns the names to answer. Anonymous clients in a network use names that the service cannot know.
+    pub(super) fn admitted_hosts(&self) -> Result<Hosts, ConfigurationError> {
+        Hosts::new(&self.hosts, self.allow_anonymous)
+    }
+
     /// Checks the settings and reads their files. Returns the number of named tokens, if there is a file for them.
     ///
     /// # Errors
     /// The first setting that would keep the service from starting. The access log and the port are not tried.
     pub fn check(&self) -> Result<Option<usize>, ConfigurationError> {
-        Hosts::new(&self.hosts)?;
+        self.admitted_hosts()?;
         self.tls.handshake(&Reloader::new(&Metrics::default()))?;
         Ok(self.tokens_file.as_deref().map(TokensFile::load).transpose()?.map(|file| file.count()))
     }
 }
 
 /// Tells whether only this machine can reach `address`.
-pub(super) fn is_loopback(address: SocketAddr) -> bool {
+fn is_loopback(address: SocketAddr) -> bool {
     address.ip().to_canonical().is_loopback()
 }
 

@@ -7,12 +7,11 @@ use humantime_serde::Serde;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-use super::access::is_loopback;
 use super::access_log::AccessLog;
 use super::ready::Readiness;
 use super::{ServeSettings, monitoring};
 use crate::configuration::ConfigurationError;
-use crate::http::{Guard, Hosts, Reloader, Server, Token, compression, operations};
+use crate::http::{Guard, Reloader, Server, Token, compression, operations};
 use crate::metrics::Metrics;
 use crate::read::Datasets;
 use crate::{api, page};
@@ -35,14 +34,13 @@ pub(super) async fn answer(
     let guard = Guard::new(&settings.http.server, metrics, token.clone());
     let mut shortcut = api::shortcut(datasets.clone(), &guard);
     let (mut router, mut monitored) = routers(datasets, settings, metrics, &guard, shutdown);
-    let listed = Hosts::new(&access.hosts)?;
+    let (hosts, has_list) = (access.admitted_hosts()?, !access.hosts.is_empty());
     // Probes and Prometheus use names that nobody has listed.
-    if let Some(hosts) = &listed {
+    if has_list {
         monitored = hosts.protect(monitored, &guard);
     }
-    // A token keeps other web sites out, and a service that is open to a network has names that it cannot know.
-    let is_local = !token.is_needed() && is_loopback(server.address());
-    if let Some(hosts) = listed.or_else(|| is_local.then(Hosts::default)) {
+    // A token keeps other web sites out.
+    if has_list || !token.is_needed() {
         (shortcut, router) = (hosts.protect_shortcut(shortcut), hosts.protect(router, &guard));
     }
     let mut log_ended = None;

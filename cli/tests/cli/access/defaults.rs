@@ -74,6 +74,27 @@ fn only_a_token_or_the_port_for_monitoring_admits_any_host_name() {
 }
 
 #[test]
+fn anonymous_readers_may_use_the_names_that_no_web_site_can_have() {
+    let sandbox = prices();
+    let private = ["reader:8080", "reader.shop.svc", "reader.shop.svc.cluster.local.", "a.EC2.Internal"];
+    let public = ["reader.shop", "local.example", "reader.svc.example:80", "a.notlocal", "a@reader"];
+    for (choice, of_private, of_listed) in [
+        (&[][..], 421, 421),
+        (&["--allow-anonymous"], 200, 421),
+        (&["--allow-anonymous", "--hosts=data.example"], 200, 200),
+    ] {
+        let (_service, port) = start(&sandbox, &[&["data/prices"], choice].concat());
+        port.awaits(LOOKUP, "", 200);
+        for path in [LOOKUP, "/prices", "/metrics"] {
+            let status = |host| port.send("GET", path, &format!("host: {host}\r\n"), "").status;
+            assert_eq!(private.map(status), [of_private; 4], "{choice:?} {path}");
+            assert_eq!(public.map(status), [421; 5], "{choice:?} {path}");
+            assert_eq!(status("data.example"), of_listed, "{choice:?} {path}");
+        }
+    }
+}
+
+#[test]
 fn readyz_quotes_records_only_to_those_who_may_read_them() {
     let sandbox = Sandbox::new();
     publish(&sandbox, "prices", "apple,Classified\npear,Classified\n", "first");
