@@ -41,6 +41,7 @@ pub(crate) use destination::{ASSESSMENT_LIFETIME, ASSESSMENT_LIMIT};
 pub(crate) use membership::{Death, Identity, Loading, Membership, RemoteProgram};
 pub(crate) use named_fields::NamedFields;
 pub(crate) use process::is_ending;
+pub(crate) use replacement::with_successors;
 pub(crate) use report::Details;
 pub use report::{Report, Trouble, TroubleKind};
 pub(crate) use reporter::Reporter;

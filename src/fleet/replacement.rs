@@ -27,7 +27,7 @@ pub(super) async fn replaced(
     tail: &LogEntry,
     now: SystemTime,
 ) -> Result<BTreeSet<usize>> {
-    let mut replaced = with_successors(members, now);
+    let mut replaced = with_successors(members, now, |at| members[at].is_silent(now));
     replaced.retain(|at| members[*at].report.trouble.is_none());
     let Some(oldest) = replaced.iter().map(|at| members[*at].report.version).min() else {
         return Ok(replaced);
@@ -44,7 +44,11 @@ pub(super) async fn replaced(
 /// Gives each silent member a successor of the same name, ring and part, as long as there are any.
 ///
 /// A successor may be silent itself, after a further deployment.
-fn with_successors(members: &[&Member], now: SystemTime) -> BTreeSet<usize> {
+pub(crate) fn with_successors(
+    members: &[&Member],
+    now: SystemTime,
+    is_silent: impl Fn(usize) -> bool,
+) -> BTreeSet<usize> {
     let (mut replaced, mut successors) = (BTreeSet::new(), BTreeSet::new());
     // A restart on the same host accounts for its own predecessor, and so for no other.
     for is_by_host in [true, false] {
@@ -59,7 +63,7 @@ fn with_successors(members: &[&Member], now: SystemTime) -> BTreeSet<usize> {
             group.sort_by_key(|at| Reverse(members[*at].started_at()));
             let mut newcomers: VecDeque<_> =
                 group.iter().copied().filter(|at| !successors.contains(at)).collect();
-            group.retain(|at| members[*at].is_silent(now) && !replaced.contains(at));
+            group.retain(|at| is_silent(*at) && !replaced.contains(at));
             // The last one to fall silent has the fewest candidates.
             group.sort_by_key(|at| Reverse(earliest_successor(members[*at])));
             for old in group {
@@ -125,7 +129,8 @@ mod tests {
     }
 
     fn replaced_among(members: &[Member]) -> Vec<usize> {
-        Vec::from_iter(with_successors(&Vec::from_iter(members), minute(NOW)))
+        let is_silent = |at: usize| members[at].is_silent(minute(NOW));
+        Vec::from_iter(with_successors(&Vec::from_iter(members), minute(NOW), is_silent))
     }
 
     #[test]

@@ -296,8 +296,16 @@ impl Watch {
         self.waits_since = self.servers.wait_began(stage.wait).map(|began| began.max(self.arrived_at));
         let is_over = self.waited(asked) >= stage.wait;
         reports.hindrance().unwrap_or_else(|| {
-            self.servers.verdict(stage, asked, is_over).max(reports.delay().unwrap_or(Verdict::Proceed))
+            let delays = reports.delay().into_iter().chain(self.absence(reports, asked));
+            delays.fold(self.servers.verdict(stage, asked, is_over), Ord::max)
         })
+    }
+
+    /// Returns the verdict if the wait is over, and a canary has not shown that it is still alive.
+    fn absence(&self, reports: &Reports<'_>, asked: Duration) -> Option<Verdict> {
+        let wait = reports.rollout.stage().wait;
+        let end = self.waits_since?.checked_add(wait).filter(|end| *end <= asked)?;
+        reports.absence(self.servers.first_report()?, |name| self.servers.is_overdue(name, wait, end, asked))
     }
 
     fn waited(&self, now: Duration) -> Duration {

@@ -3,7 +3,7 @@
 use std::time::SystemTime;
 
 use super::Verdict;
-use crate::fleet::{Details, Member, Report};
+use crate::fleet::{Details, Member, Report, with_successors};
 use crate::log::{LogEntry, Place, Rollout, ring_label};
 use crate::store::ObjectName;
 
@@ -27,7 +27,7 @@ impl Reports<'_> {
     ///
     /// A share waits for none, because some host of a large fleet is always behind.
     pub(super) fn awaited(&self) -> impl Iterator<Item = (ObjectName, &Member)> {
-        let (is_named, now) = (Place::end_of(&self.rollout.stage().ring).is_none(), self.now());
+        let (is_named, now) = (self.is_named_ring(), self.now());
         self.by_version(false).filter(move |(_, member)| is_named && !member.is_silent(now))
     }
 
@@ -37,6 +37,42 @@ impl Reports<'_> {
         Some(Verdict::Wait(format!(
             "version {version} has not reached {names}; look for a stopped mirror, a minimum refresh interval or a pin, or skip the ring with `hollowcast rollout promote`"
         )))
+    }
+
+    /// Returns the verdict if a consumer of a named ring may hang or have died of the version, and none has replaced it.
+    ///
+    /// `is_overdue` judges those that serve the version. Others may have hung while they loaded it, unless they were silent before its `first_report`.
+    pub(super) fn absence(
+        &self,
+        first_report: SystemTime,
+        is_overdue: impl Fn(&ObjectName) -> bool,
+    ) -> Option<Verdict> {
+        if !self.is_named_ring() {
+            return None;
+        }
+        let now = self.now();
+        let ring: Vec<_> = self.by_version(true).chain(self.by_version(false)).collect();
+        let (members, serving) =
+            (Vec::from_iter(ring.iter().map(|(_, member)| *member)), self.serving().count());
+        let is_absent = |at: usize| {
+            let (name, member) = &ring[at];
+            if at < serving {
+                is_overdue(name)
+            } else {
+                member.is_silent(now) && !member.is_silent(first_report)
+            }
+        };
+        let replaced = with_successors(&members, now, is_absent);
+        let names =
+            names((0..ring.len()).filter(|at| is_absent(*at) && !replaced.contains(at)).map(|at| ring[at]))?;
+        Some(Verdict::Wait(format!(
+            "a report from {names} is overdue; if version {} has caused a hang or a crash, run `hollowcast rollout back`, or else skip the ring with `hollowcast rollout promote`",
+            self.rollout.version.version
+        )))
+    }
+
+    fn is_named_ring(&self) -> bool {
+        Place::end_of(&self.rollout.stage().ring).is_none()
     }
 
     /// Names the consumers of the ring that would not have tried the version if the rollout advanced now.

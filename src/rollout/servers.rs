@@ -20,7 +20,9 @@ pub(super) struct Servers(BTreeMap<ObjectName, Server>);
 struct Server {
     /// The controller's monotonic time at which it first saw the process serve the version.
     since: Duration,
-    /// The store's time of that report, and of the latest one.
+    /// The same for its latest report.
+    heard_at: Duration,
+    /// The store's time of these two reports.
     first: SystemTime,
     last: SystemTime,
     uptime: Duration,
@@ -36,7 +38,10 @@ impl Servers {
             // A restarted process continues the report of the one before.
             let known = self.0.get(&name).filter(|known| known.uptime <= report.uptime);
             let (since, first) = known.map_or((now, *written_at), |known| (known.since, known.first));
-            let server = Server { since, first, last: *written_at, uptime: report.uptime, is_listed: true };
+            let heard_at =
+                known.filter(|known| known.last == *written_at).map_or(now, |known| known.heard_at);
+            let server =
+                Server { since, heard_at, first, last: *written_at, uptime: report.uptime, is_listed: true };
             self.0.insert(name, server);
         }
     }
@@ -52,11 +57,7 @@ impl Servers {
     /// The last report of a consumer that hangs stays in the store, so only a report from the end of its wait counts.
     pub(super) fn verdict(&self, stage: &Stage, asked: Duration, is_over: bool) -> Verdict {
         let (wait, ring) = (stage.wait, ring_label(&stage.ring));
-        let has_waited = |server: &Server| {
-            let served = server.last.duration_since(server.first).unwrap_or_default();
-            served.min(server.uptime).min(asked.saturating_sub(server.since)) >= wait
-        };
-        if self.listed().any(has_waited) {
+        if self.listed().any(|server| server.has_waited(wait, asked)) {
             Verdict::Proceed
         } else if self.lost_in_a_row(wait) >= LOST {
             Verdict::Back(format!(
@@ -67,6 +68,24 @@ impl Servers {
         } else {
             Verdict::Proceed
         }
+    }
+
+    /// Tells whether a consumer has neither served a whole wait of its own, nor reported since the monotonic time `end` of the ring's wait.
+    pub(super) fn is_overdue(
+        &self,
+        name: &ObjectName,
+        wait: Duration,
+        end: Duration,
+        asked: Duration,
+    ) -> bool {
+        self.0.get(name).is_some_and(|server| {
+            server.is_listed && server.heard_at < end && !server.has_waited(wait, asked)
+        })
+    }
+
+    /// The store's time of the first report of the version.
+    pub(super) fn first_report(&self) -> Option<SystemTime> {
+        self.0.values().map(|server| server.first).min()
     }
 
     /// Counts the processes that each started after the one before had vanished, and vanished before all living ones started.
@@ -94,6 +113,12 @@ impl Servers {
 }
 
 impl Server {
+    /// Tells whether it has served the version for a whole wait at the monotonic time `at`.
+    fn has_waited(&self, wait: Duration, at: Duration) -> bool {
+        let served = self.last.duration_since(self.first).unwrap_or_default();
+        served.min(self.uptime).min(at.saturating_sub(self.since)) >= wait
+    }
+
     /// The store's time at which the process started.
     fn started(&self) -> SystemTime {
         self.last.checked_sub(self.uptime).unwrap_or(SystemTime::UNIX_EPOCH)
@@ -115,7 +140,8 @@ mod tests {
         let servers = reports.map(|(second, uptime)| {
             let last = SystemTime::UNIX_EPOCH + Duration::from_secs(10_000 + second);
             let uptime = Duration::from_secs(uptime);
-            let server = Server { since: Duration::ZERO, first: last, last, uptime, is_listed: true };
+            let (since, heard_at) = Default::default();
+            let server = Server { since, heard_at, first: last, last, uptime, is_listed: true };
             (ObjectName::LogEntry(Sequence(second)), server)
         });
         Servers(servers.into()).lost_in_a_row(Duration::from_secs(120))

@@ -207,14 +207,69 @@ async fn a_live_canary_without_the_version_is_awaited_and_gets_a_whole_wait() {
     }
 }
 
+async fn canary_on(dataset: &Dataset, host: &str) -> Consumer {
+    Consumer::builder(dataset)
+        .memory(Memory::Heap)
+        .name("shop")
+        .host(host)
+        .ring("canary")
+        .start()
+        .await
+        .unwrap()
+}
+
 #[tokio::test(start_paused = true)]
-async fn the_log_names_a_silent_canary_and_a_late_host_of_a_share_when_they_are_skipped() {
-    for (plan, ring, seconds) in [("canary:1m,100%", "canary", 440..480), ("100%:1m", "100%", 60..80)] {
+async fn a_canary_that_falls_silent_beside_a_healthy_one_is_awaited_until_it_is_replaced() {
+    for seconds in [1, 50] {
+        let (dataset, _producer, mut controller) = begin("canary:1m,100%", &["reports"]).await;
+        let (_east, west) = (canary_on(&dataset, "east").await, canary_on(&dataset, "west").await);
+        sleep(Duration::from_secs(1)).await;
+        assert_eq!(run(&mut controller, seconds).await, None);
+        drop(west);
+        assert_waits(&dataset, &mut controller, "a report from shop on west is overdue").await;
+        let mut controller = Controller::new(&dataset, "second");
+        assert_waits(&dataset, &mut controller, "a report from shop on west is overdue").await;
+        let _successor = canary_on(&dataset, "north").await;
+        assert_eq!(run(&mut controller, 30).await.unwrap().0, Decision::Advance);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_canary_that_falls_silent_before_it_serves_the_version_is_awaited() {
+    let (dataset, _producer, mut controller) = begin("canary:1m,100%", &["reports"]).await;
+    let _east = canary_on(&dataset, "east").await;
+    drop(late_member(&dataset, "canary").await);
+    assert_waits(&dataset, &mut controller, "a report from shop on west is overdue").await;
+    let _successor = canary_on(&dataset, "north").await;
+    assert_eq!(run(&mut controller, 30).await.unwrap().0, Decision::Advance);
+}
+
+#[tokio::test(start_paused = true)]
+async fn neither_a_new_canary_nor_one_that_leaves_nor_a_silent_host_of_a_share_holds_a_rollout() {
+    for (plan, leaves) in [("canary:1m,100%", true), ("100%:1m", false)] {
+        let (dataset, _producer, mut controller) = begin(plan, &["reports"]).await;
+        let (_east, west) = (canary_on(&dataset, "east").await, canary_on(&dataset, "west").await);
+        assert_eq!(run(&mut controller, 40).await, None);
+        if leaves {
+            west.leave().await;
+        }
+        drop(west);
+        let builder = Consumer::builder(&dataset).memory(Memory::Heap).name("search");
+        let _new = builder.ring("canary").start().await.unwrap();
+        let decided = run(&mut controller, 600).await;
+        assert!(matches!(decided, Some((Decision::Advance, ..=45))), "{plan}: {decided:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_log_names_a_long_silent_canary_and_a_late_host_of_a_share_when_they_are_skipped() {
+    for (plan, ring) in [("canary:1m,100%", "canary"), ("100%:1m", "100%")] {
         let (dataset, _producer, mut controller) = begin(plan, &["reports"]).await;
         let (_east, west) = (member(&dataset, "canary").await, late_member(&dataset, "canary").await);
         let _alive = (ring == "100%").then_some(west);
+        sleep(Duration::from_secs(600)).await;
         let (decision, after) = run(&mut controller, 600).await.unwrap();
-        assert!(decision == Decision::Advance && seconds.contains(&after), "{decision:?} after {after} s");
+        assert!(decision == Decision::Advance && (60..80).contains(&after), "{decision:?} after {after} s");
         assert_eq!(
             status(&dataset).await.entry.message,
             format!("version 2 passed ring {ring} without a report of it from shop on west")
