@@ -82,7 +82,7 @@ pub use fitness::Writers;
 pub(crate) use fitness::ensure_supported;
 pub(crate) use name::{ObjectKind, ObjectName};
 pub(crate) use objects::{CreateOutcome, ListedObject};
-#[cfg(feature = "__proxy")]
+#[cfg(feature = "web")]
 pub(crate) use proxy::Proxy;
 pub use reference::ManifestReference;
 pub use retry::RetryOptions;
