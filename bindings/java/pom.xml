@@ -24,6 +24,13 @@
       <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
+    <!-- The tests ask Jackson itself which values a class hides. -->
+    <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>3.3.1</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

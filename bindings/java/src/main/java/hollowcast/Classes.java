@@ -182,7 +182,8 @@ final class Classes {
                         + property.field().getDeclaringClass().getName() + "; rename one, or make it transient");
             }
             new KotlinFields(options.converters).checkType(property, place.text, null);
-            type.add(member(property, place));
+            type.add(member(property, isIncluded(owner, name) || options.isForTests ? property::get
+                    : Serializers.getter(owner, property, remedy(owner, name)), place));
         }
         if (owner.raw().isEnum()) {
             type.add(Scalars.member("_name", owner.raw(), null, self -> self, likeHollow));
@@ -195,7 +196,7 @@ final class Classes {
     /** Leaves out a new field with {@code @Transient}, and refuses any other field that an annotation hides. */
     private boolean isPublished(Type type, JavaType owner, Property property, Place outer) {
         String name = property.name();
-        if (Annotations.lineage(owner.raw()).anyMatch(parent -> options.included.contains(List.of(parent, name)))) {
+        if (isIncluded(owner, name)) {
             return true;
         }
         boolean isTransient = Annotations.isTransient(owner, property) && !type.key.contains(name);
@@ -206,17 +207,24 @@ final class Classes {
                 : HiddenFields.annotation(owner, property).map(mark -> mark + ", but would reach all consumers");
         if (obstacle.isPresent() && !options.isForTests) {
             throw new IllegalArgumentException(owner.raw().getName() + "." + name + " has " + obstacle.get()
-                    + "; to leave it out, "
-                    + (owner.raw().isRecord() ? "use a record without it" : "add the keyword transient")
-                    + ", or to publish it, call the builder's includeField(" + owner.raw().getSimpleName()
-                    + ".class, \"" + name + "\")");
+                    + remedy(owner, name));
         }
         return true;
     }
 
-    private Member member(Property property, Place place) {
+    private boolean isIncluded(JavaType owner, String field) {
+        return Annotations.lineage(owner.raw()).anyMatch(parent -> options.included.contains(List.of(parent, field)));
+    }
+
+    private static String remedy(JavaType owner, String field) {
+        return "; to leave it out, "
+                + (owner.raw().isRecord() ? "use a record without it" : "add the keyword transient")
+                + ", or to publish it, call the builder's includeField(" + owner.raw().getSimpleName()
+                + ".class, \"" + field + "\")";
+    }
+
+    private Member member(Property property, Function<Object, Object> getter, Place place) {
         Field field = property.field();
-        Function<Object, Object> getter = property::get;
         Class<?> raw = property.type().known(place);
         Member inline = null;
         if (raw.getName().equals(Annotations.HOLLOW + "NullablePrimitiveBoolean")) {

@@ -2,9 +2,9 @@ package hollowcast;
 
 import hollowcast.JavaType.Property;
 import java.lang.annotation.Annotation;
+import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -13,17 +13,22 @@ import java.util.stream.Stream;
 final class HiddenFields {
     private HiddenFields() { }
 
-    /** Returns the annotation that hides a field, such as {@code @JsonIgnore}. */
+    /** Returns the annotation that hides a field or a part of it, such as {@code @JsonIgnore}. */
     static Optional<String> annotation(JavaType owner, Property property) {
-        String name = property.name();
-        List<Class<?>> classes = supertypes(owner.raw()).toList();
-        Stream<Method> accessors = classes.stream().flatMap(Annotations::methods)
-                .filter(method -> isAccessor(method, name));
         return Stream.of(
-                on(Stream.concat(Stream.of(property.field()), accessors)).filter(HiddenFields::hidesMember),
-                on(classes.stream()).filter(mark -> ignores(mark, name)),
+                on(members(owner, property)).filter(mark -> hidesMember(mark) || hidesPart(mark, property.type())
+                        || Serializers.mayHide(mark, property.type())),
+                on(supertypes(owner.raw())).filter(mark -> leavesOut(mark, owner, property)
+                        || !owner.raw().isEnum() && Serializers.mayHide(mark, owner)),
                 on(supertypes(property.type().raw())).filter(mark -> isSet(mark, "JsonIgnoreType")))
                 .flatMap(marks -> marks).findFirst().map(mark -> "@" + nameOf(mark));
+    }
+
+    /** Returns the field or method with {@code @JsonValue}, which is all that the JSON of a class shows. */
+    static Optional<AccessibleObject> jsonValue(Class<?> type) {
+        return supertypes(type).<AccessibleObject>flatMap(parent -> Stream.concat(Stream.of(parent.getDeclaredFields()),
+                        Annotations.methods(parent).filter(method -> method.getParameterCount() == 0)))
+                .filter(member -> on(Stream.of(member)).anyMatch(mark -> isSet(mark, "JsonValue"))).findFirst();
     }
 
     private static boolean hidesMember(Annotation mark) {
@@ -31,9 +36,44 @@ final class HiddenFields {
                 || nameOf(mark).equals("JsonProperty") && attribute(mark, "access").equals("WRITE_ONLY");
     }
 
-    private static boolean ignores(Annotation mark, String field) {
-        return nameOf(mark).equals("JsonIgnoreProperties") && !attribute(mark, "allowGetters").equals("true")
-                && List.of((String[]) Annotations.valueOf(mark, "value")).contains(field);
+    /** On a field, an annotation can leave out a field of its value. For a relation, that only ends a cycle. */
+    private static boolean hidesPart(Annotation mark, JavaType type) {
+        return type.arguments().stream().anyMatch(argument -> hidesPart(mark, argument))
+                || !type.isOfJdk() && !type.raw().isEnum() && type.declaredProperties().stream().anyMatch(part ->
+                        leavesOut(mark, type, part) && !Annotations.isTransient(type, part)
+                        && on(members(type, part)).noneMatch(own -> nameOf(own).matches("(One|Many)To(One|Many)")));
+    }
+
+    private static boolean leavesOut(Annotation mark, JavaType owner, Property property) {
+        return switch (nameOf(mark)) {
+            case "JsonIgnoreProperties" -> !attribute(mark, "allowGetters").equals("true")
+                    && lists(mark, owner, property);
+            case "JsonIncludeProperties" -> !lists(mark, owner, property);
+            case "JsonSerialize" -> Serializers.classes(mark, "as", "contentAs").anyMatch(shown ->
+                    shown.isAssignableFrom(owner.raw()) && !has(shown, property));
+            default -> false;
+        };
+    }
+
+    /** Such a list has the names in JSON, which an annotation or a naming strategy may have changed. */
+    private static boolean lists(Annotation mark, JavaType owner, Property property) {
+        Stream<String> given = on(members(owner, property)).filter(own -> nameOf(own).equals("JsonProperty"))
+                .map(own -> attribute(own, "value"));
+        return Stream.concat(Stream.of(property.name()), given).anyMatch(name ->
+                Stream.of((String[]) Annotations.valueOf(mark, "value")).anyMatch(one -> Layout.isSimilar(one, name)));
+    }
+
+    private static boolean has(Class<?> type, Property property) {
+        return property.field().getDeclaringClass().isAssignableFrom(type)
+                || accessors(type, property).findAny().isPresent();
+    }
+
+    private static Stream<AnnotatedElement> members(JavaType owner, Property property) {
+        return Stream.concat(Stream.of(property.field()), accessors(owner.raw(), property));
+    }
+
+    private static Stream<Method> accessors(Class<?> type, Property property) {
+        return supertypes(type).flatMap(Annotations::methods).filter(method -> isAccessor(method, property.name()));
     }
 
     /** With the value {@code false}, these annotations of Jackson have no effect. */
@@ -58,11 +98,18 @@ final class HiddenFields {
     }
 
     private static Stream<Annotation> on(Stream<? extends AnnotatedElement> elements) {
-        return elements.flatMap(element -> Stream.of(element.getAnnotations()));
+        return elements.flatMap(element -> Stream.of(element.getAnnotations())).flatMap(HiddenFields::unbundled);
+    }
+
+    /** An annotation of the program, such as {@code @Sensitive}, can stand for those of Jackson. */
+    private static Stream<Annotation> unbundled(Annotation mark) {
+        boolean isBundle = Stream.of(mark.annotationType().getAnnotations())
+                .anyMatch(inner -> nameOf(inner).equals("JacksonAnnotationsInside"));
+        return isBundle ? on(Stream.of(mark.annotationType())) : Stream.of(mark);
     }
 
     /** The package is left out, because frameworks relocate Jackson. */
-    private static String nameOf(Annotation mark) {
+    static String nameOf(Annotation mark) {
         return mark.annotationType().getSimpleName();
     }
 }

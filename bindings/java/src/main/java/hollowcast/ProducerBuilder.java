@@ -53,8 +53,8 @@ public final class ProducerBuilder {
     }
 
     /**
-     * Publishes a field in spite of an annotation such as {@code @JsonIgnore} or {@code @Transient}, also in the
-     * subclasses of its class.
+     * Publishes a field in spite of an annotation such as {@code @JsonIgnore}, {@code @JsonSerialize} or
+     * {@code @Transient}, also in the subclasses of its class. It is stored as it is, without its serializer.
      *
      * @throws IllegalArgumentException if the class has no such field, or only a static or transient one
      */
