@@ -99,7 +99,7 @@ func newTable(record reflect.Type, c *cycle) (*table, error) {
 		return nil, invalid("%v needs a key: pass the option Key, give a field the tag hollowcast:\"key\", or a field _ hollowcast:\"nokey\"", typ)
 	}
 	root, err := t.structure(typ, fields, t.name, place{})
-	if t.encode = required(readRecordBack(root.encode, typ)); len(t.expected) > 0 {
+	if t.encode = required(readRecordBack(guardRecord(root.encode, typ, fields), typ)); len(t.expected) > 0 {
 		t.lines = ""
 	}
 	return t, err
@@ -241,11 +241,12 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		return text("uuid", checked(plain[kind].encode, respelledUUID))
 	}
 	if single, err := t.scalarShape(typ, at); err != nil || single.encode != nil {
+		single.encode = guardValue(single.encode, typ, at)
 		return single, err
 	}
 	switch kind := typ.Kind(); {
 	case writesText(typ, at):
-		return text("", readBack(marshalText, typ, at, false))
+		return text("", guardValue(readBack(marshalText, typ, at, false), typ, at))
 	case kind == reflect.Interface || jsonfields.IsMarshaler(typ) || at.label == "json":
 		return text("json", readBack(marshalJSON, typ, at, true))
 	case kind == reflect.Slice && typ.Elem().Kind() == reflect.Uint8 && !jsonfields.IsMarshaler(typ.Elem()):
