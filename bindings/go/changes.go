@@ -34,26 +34,57 @@ type Change[R AnyRecord] struct {
 // After deltas, that takes time in proportion to the change. After a snapshot, the records of all files that the
 // versions do not share are compared, unless none has changed. Records of a type without a key are only added and
 // removed. To see the changes of referenced records too, use [State.DeepChangesSince].
+//
+// The iterator panics with [ErrCorrupt] if it meets a packed row whose key is damaged.
 func (t *Table) ChangesSince(old *Table) iter.Seq[Change[Record]] { return ChangesOf[Record](old, t) }
 
 // ChangesOf is [Table.ChangesSince] for generated code.
 func ChangesOf[R AnyRecord](old, next *Table) iter.Seq[Change[R]] {
 	return func(yield func(Change[R]) bool) {
-		inOld := old.finder(next)
-		for record := range next.unshared(old) {
-			before, ok := inOld(record)
-			if !ok && !yield(Change[R]{Kind: Added, Key: next.keyOf(record), New: R(record)}) ||
-				ok && !before.Equal(record) && !yield(Change[R]{Changed, next.keyOf(record), R(before), R(record)}) {
-				return
-			}
-		}
-		inNext := next.finder(old)
-		for record := range old.unshared(next) {
-			if _, ok := inNext(record); !ok && !yield(Change[R]{Kind: Removed, Key: old.keyOf(record), Old: R(record)}) {
-				return
-			}
+		if err := visitChanges(old, next, yield); err != nil {
+			panic(err)
 		}
 	}
+}
+
+// visitChanges fails at a packed row whose key is damaged.
+func visitChanges[R AnyRecord](old, next *Table, yield func(Change[R]) bool) error {
+	var key []byte
+	check := func(table *Table, record Record) error {
+		if len(table.key) == 0 || !record.isPacked() {
+			return nil
+		}
+		key = table.appendKeyOf(key[:0], record)
+		return table.checkKey(record, key)
+	}
+	inOld, count := old.finder(next), old.Len()
+	for record := range next.unshared(old) {
+		before, ok := inOld(record)
+		kind := Changed
+		if !ok {
+			kind, before, count = Added, Record{}, count+1
+		} else if before.Equal(record) {
+			continue
+		}
+		if err := check(next, record); err != nil || !yield(Change[R]{kind, next.keyOf(record), R(before), R(record)}) {
+			return err
+		}
+	}
+	inNext := next.finder(old)
+	for record := range old.unshared(next) {
+		if _, ok := inNext(record); ok {
+			continue
+		}
+		count--
+		if err := check(old, record); err != nil || !yield(Change[R]{Kind: Removed, Key: old.keyOf(record), Old: R(record)}) {
+			return err
+		}
+	}
+	// A damaged number can read as the key of another record, which hides that its own was added or removed.
+	if next != nil && len(next.key) > 0 && count != next.Len() {
+		return damageIn(next.name)
+	}
+	return nil
 }
 
 func (t *Table) keyOf(record Record) (key []any) {

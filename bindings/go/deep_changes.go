@@ -135,21 +135,16 @@ func (w *referenceWalk) addTargets(old, next *State) error {
 		}
 		added = append(added, reference.target)
 		before, after := old.Table(reference.target), next.Table(reference.target)
-		count := before.Len()
-		for change := range after.ChangesSince(before) {
+		err := visitChanges(before, after, func(change Change[Record]) bool {
 			target := tableRecord{after, change.New}
-			switch change.Kind {
-			case Added:
-				count++
-			case Removed:
-				count, target = count-1, tableRecord{before, change.Old}
-			case Changed:
+			if change.Kind == Removed {
+				target = tableRecord{before, change.Old}
 			}
 			w.pending = append(w.pending, target)
-		}
-		// A damaged number can read as the key of another record, which hides that its own was added or removed.
-		if count != after.Len() {
-			return damageIn(reference.target)
+			return true
+		})
+		if err != nil {
+			return err
 		}
 	}
 	return nil

@@ -116,6 +116,48 @@ func TestDeepChangesThroughADamagedRowAreAnError(t *testing.T) {
 	}
 }
 
+func TestChangesOfADamagedKeyPanic(t *testing.T) {
+	type sea struct {
+		ID   int64 `hollowcast:"key"`
+		Name string
+	}
+	type river struct {
+		Name string `hollowcast:"key"`
+		Sea  int64
+	}
+	var seas []sea
+	var rivers []river
+	for id := range int64(300) {
+		seas, rivers = append(seas, sea{id, "old"}), append(rivers, river{fmt.Sprint("river number ", id), id})
+	}
+	h := newHistory(t)
+	folder := producer.StateDirectory(filepath.Join(h.folder, "producer"))
+	_, err := producer.Publish(t.Context(), h.url, producer.All(seas), producer.All(rivers), folder)
+	equal(t, err, nil)
+	for damaged, change := range map[string]producer.Option{
+		"Sea": producer.Delete[sea](seas[7:8]), "River": producer.Delete[river](rivers[7:8]),
+	} {
+		consumer := h.open(onDisk(t))
+		old := consumer.State().Table(damaged)
+		_, err = producer.Publish(t.Context(), h.url, change, folder)
+		equal(t, err, nil)
+		next := refreshed(t, consumer).Table(damaged)
+		hollowcast.CutPackedRows(old)
+		for _, pair := range [][2]*hollowcast.Table{{old, next}, {next, old}} {
+			func() {
+				defer func() {
+					if err, _ := recover().(error); !errors.Is(err, hollowcast.ErrCorrupt) {
+						t.Errorf("with damage in %s, the panic is %v", damaged, err)
+					}
+				}()
+				for change := range pair[1].ChangesSince(pair[0]) {
+					t.Errorf("%s lists the key %v", damaged, change.Key)
+				}
+			}()
+		}
+	}
+}
+
 func TestAPathReadsPackedKeysOfEachForm(t *testing.T) {
 	type key struct{ Name, Version string }
 	type release struct {
