@@ -15,6 +15,7 @@ from . import _scalars
 from ._classes import Hint, Misfit, members_of
 from ._errors import InvalidError
 from ._scalars import Convert, checked
+from ._serializers import Serializer
 from ._stored import Schema, Stored, Struct
 from ._values import enum_text
 
@@ -80,6 +81,7 @@ class ClassWriter:
             return known
         members = [member for member in members_of(cls) if member.is_published]
         fields: dict[str, _Field] = {}
+        serializer = Serializer.of(cls)
 
         def write(value: Any) -> dict[str, Any]:
             # The further fields of a subclass would be lost.
@@ -98,6 +100,8 @@ class ClassWriter:
                     raise
                 except (TypeError, ValueError, ArithmeticError) as error:
                     raise Misfit(f"{cls.__name__}.{member.attribute}: {error}") from None
+            if serializer:
+                serializer.check(value)
             return record
 
         is_group = stored is not None and stored.is_group
