@@ -1,6 +1,5 @@
 //! Conversions of numbers that fail instead of rounding.
 
-use std::fmt::Display;
 use std::str::FromStr;
 
 use crate::schema::{Logical, TimeUnit};
@@ -14,9 +13,11 @@ pub(crate) fn instant() -> Logical {
 }
 
 /// Returns the float whose shortest text is this decimal.
-pub(crate) fn float<F: FromStr + Display>(decimal: &str) -> Option<F> {
+pub(crate) fn float<F: FromStr + zmij::Float + Copy>(decimal: &str) -> Option<F> {
     let decimal = Logical::AnyDecimal.normalized(decimal).ok()?;
-    decimal.parse().ok().filter(|float: &F| float.to_string() == decimal)
+    decimal.parse().ok().filter(|float: &F| {
+        Logical::AnyDecimal.normalized(zmij::Buffer::new().format(*float)).is_ok_and(|it| it == decimal)
+    })
 }
 
 /// Returns a decimal without a fraction.

@@ -96,8 +96,8 @@ fn push_json(value: &Avro, kind: &Kind, out: &mut Vec<u8>) {
         Avro::Boolean(value) => out.extend(value.to_string().bytes()),
         Avro::Int(value) => out.extend(value.to_string().bytes()),
         Avro::Long(value) => out.extend(value.to_string().bytes()),
-        Avro::Float(value) => push_float(&format!("{value:?}"), out),
-        Avro::Double(value) => push_float(&format!("{value:?}"), out),
+        Avro::Float(value) => push_float(*value, out),
+        Avro::Double(value) => push_float(*value, out),
         Avro::Bytes(bytes) | Avro::Fixed(_, bytes) => push_text(&STANDARD.encode(bytes), out),
         Avro::String(text) | Avro::Enum(_, text) => push_text(text, out),
         Avro::Union(index, value) => match kind {

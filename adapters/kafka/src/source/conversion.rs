@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 
 use super::formats::Payload;
 use super::kind::Kind;
-use super::message::{member, parse, push_comma, push_name, push_text};
+use super::message::{member, parse, push_comma, push_float, push_name, push_text};
 
 /// Debezium's counts for infinite timestamps, in any unit. Older releases send the last two.
 const INFINITE_TIMESTAMPS: [(i128, &str); 4] = [
@@ -190,7 +190,7 @@ fn convert_labelled(label: &Logical, value: Value<'_>, out: &mut Vec<u8>) -> Res
         }
         // Java prints some floats with needless digits.
         (Logical::Float(32), Value::Number(number)) => match number.float32() {
-            Some(float) => out.extend(format!("{float:?}").bytes()),
+            Some(float) => push_float(float, out),
             None => push_value(value, out),
         },
         _ => push_value(value, out),

@@ -107,12 +107,15 @@ pub(super) fn push_text(text: &str, out: &mut Vec<u8>) {
     serde_json::to_writer(out, text).expect("a text can be written to memory");
 }
 
-/// Appends a float from its `Debug` form. NaN and the infinities are strings in JSON.
-pub(super) fn push_float(text: &str, out: &mut Vec<u8>) {
-    match text {
-        "NaN" => push_text(text, out),
-        "inf" | "-inf" => push_text(&text.replace("inf", "Infinity"), out),
-        number => out.extend(number.bytes()),
+/// Appends a float. NaN and the infinities are strings in JSON.
+///
+/// Where two shortest texts are equally close, `Debug` takes the upper one, but `float(32)` needs the even one.
+pub(super) fn push_float(value: impl Into<f64> + serde::Serialize + Copy, out: &mut Vec<u8>) {
+    let wide: f64 = value.into();
+    if wide.is_finite() {
+        serde_json::to_writer(out, &value).expect("a number can be written to memory");
+    } else {
+        push_text(&wide.to_string().replace("inf", "Infinity"), out);
     }
 }
 

@@ -27,6 +27,14 @@ fn only_a_stored_float_may_lose_digits() {
         .fails(0, &["88888888888888.93", "is rounded"]);
 }
 
+/// Both numbers give the same float, for which Python and JavaScript print the first.
+#[test]
+fn a_float_between_two_shortest_texts_keeps_the_even_one() {
+    first("1.csv", "id,a\n1,88888888888888.12\n", &[]).1.succeeds();
+    first("1.jsonl", r#"{"id":1,"a":67.75161743164062}"#, &[]).1.succeeds();
+    first("1.csv", "id,a\n1,88888888888888.13\n", &[]).1.fails(3, &["would round"]);
+}
+
 #[test]
 fn a_clean_file_gets_no_note() {
     let files = [

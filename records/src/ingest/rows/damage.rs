@@ -47,7 +47,7 @@ impl DigitCheck {
         let (Ok(float), written) = (number.parse::<f64>(), digits(number)) else { return false };
         // With 17 digits, C and its relatives write 0.1 as 0.10000000000000001.
         written.len() > f64::DIGITS as usize
-            && written != digits(&format!("{float:e}"))
+            && written != digits(zmij::Buffer::new().format(float))
             && written != digits(&format!("{float:.16e}"))
     }
 }

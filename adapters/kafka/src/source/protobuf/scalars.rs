@@ -22,8 +22,8 @@ pub(super) fn push_scalar(declared: &ValueType, value: &Value, out: &mut Vec<u8>
         Value::I64(number) if declared.as_enum().is_some() => {
             push_text(&symbol(declared.as_enum().expect("it is an enum"), *number as i32), out);
         }
-        Value::F64(number) => push_float(&format!("{number:?}"), out),
-        Value::F32(number) => push_float(&format!("{number:?}"), out),
+        Value::F64(number) => push_float(*number, out),
+        Value::F32(number) => push_float(*number, out),
         Value::I32(number) => push_plain(number, out),
         Value::I64(number) => push_plain(number, out),
         Value::U32(number) => push_plain(number, out),

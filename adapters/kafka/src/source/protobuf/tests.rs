@@ -351,3 +351,11 @@ fn each_unknown_field_is_reported_once_up_to_a_limit() {
     assert_eq!(unknown.take_warnings().len(), 19);
     assert!(unknown.take_warnings().is_empty());
 }
+
+/// Python prints the same digits.
+#[test]
+fn a_float_between_two_shortest_texts_gets_the_even_one() {
+    let mut json = Vec::new();
+    super::super::message::push_float(169.0_f32 / 512.0, &mut json);
+    assert_eq!(json, b"0.33007812");
+}

@@ -37,7 +37,7 @@ SAMPLES: dict[int, list[Any]] = {
     Field.CPPTYPE_INT64: [0, 10, -9, 2**63 - 1, -(2**63)],
     Field.CPPTYPE_UINT32: [0, 128, 2**32 - 1],
     Field.CPPTYPE_UINT64: [0, 5, 2**64 - 1],
-    Field.CPPTYPE_FLOAT: [0.0, 0.1, -2.5, 16777216.0, 3.4028234e38, 1e-45, math.nan, math.inf],
+    Field.CPPTYPE_FLOAT: [0.0, 0.1, -2.5, 169 / 512, 16777216.0, 3.4028234e38, 1e-45, math.nan, math.inf],
     Field.CPPTYPE_DOUBLE: [0.0, 0.1, -1e300, 5e-324, math.nan, -math.inf],
     # The last string is a marker in Debezium's messages, and means nothing here.
     Field.CPPTYPE_STRING: ["", "a", "b", 'qu"ote\n\0', "żółć 🦀", "__debezium_unavailable_value"],

@@ -252,7 +252,7 @@ fn plain(value: f64) -> String {
     if value.fract() == 0.0 && value.abs() <= EXACT {
         (value as i64).to_string()
     } else {
-        format!("{value:?}")
+        zmij::Buffer::new().format(value).to_owned()
     }
 }
 

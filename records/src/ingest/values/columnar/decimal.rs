@@ -2,6 +2,8 @@
 
 use std::fmt::{Display, Write};
 
+use hollowcast::schema::Logical;
+
 /// A `Float64` keeps the digits of all counts below this.
 const SHORT: u128 = 10_u128.pow(f64::DIGITS);
 
@@ -49,7 +51,9 @@ fn long_float(units: i128, scale: u8) -> Option<f64> {
     let mut text = String::new();
     spell(&units, scale, &mut text);
     let shortest = text.trim_end_matches('0').trim_end_matches('.');
-    text.parse().ok().filter(|float: &f64| float.to_string() == shortest)
+    text.parse().ok().filter(|float: &f64| {
+        Logical::AnyDecimal.normalized(zmij::Buffer::new().format(*float)).is_ok_and(|it| it == shortest)
+    })
 }
 
 #[cfg(test)]
@@ -63,6 +67,8 @@ mod tests {
             (0, 30, "0.000000000000000000000000000000", Some(0.0)),
             (19_990_000_000_000_000_000, 18, "19.990000000000000000", Some(19.99)),
             (30_000_000_000_000_004, 17, "0.30000000000000004", Some(0.1 + 0.2)),
+            (8_888_888_888_888_812, 2, "88888888888888.12", Some(88_888_888_888_888.0 + 0.125)),
+            (8_888_888_888_888_813, 2, "88888888888888.13", None),
             (333_333_333_333_333_333, 18, "0.333333333333333333", None),
             (1 << 70, 0, "1180591620717411303424", Some(2_f64.powi(70))),
             ((1 << 53) + 1, 0, "9007199254740993", None),
