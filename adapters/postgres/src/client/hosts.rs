@@ -161,11 +161,16 @@ impl Hosts {
         }
         let files = files.map_or_else(|| tls.read_files(), Ok)?;
         let failure = match tls.start(stream, &login.host.name, files).await {
-            Ok((socket, channel)) => match login.run(Session::new(socket), Some(channel)).await {
-                // With TLS 1.3, the server refuses a client certificate only after the handshake.
-                Err(error) if is_rejected(&error) || error.is::<std::io::Error>() => reworded(error),
-                ended => return ended,
-            },
+            Ok((socket, channel)) => {
+                let has_sent_certificate = channel.has_sent_certificate;
+                match login.run(Session::new(socket), Some(channel)).await {
+                    // With TLS 1.3, the server refuses a client certificate only after the handshake.
+                    Err(error) if is_rejected(&error) || error.is::<std::io::Error>() => {
+                        reworded(error, has_sent_certificate)
+                    }
+                    ended => return ended,
+                }
+            }
             Err(error) => error,
         };
         if tls.mode != "prefer" {

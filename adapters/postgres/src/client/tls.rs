@@ -29,6 +29,8 @@ use super::{account, unwrapped};
 
 /// The list of protocols for ALPN: one name, after its length.
 const PROTOCOLS: &[u8] = b"\x0apostgresql";
+const CLIENT_ADVICE: &str = "sslcert needs a current one from an authority that the server trusts, followed by any \
+                             intermediate authorities";
 
 pub(super) struct TlsOptions {
     pub(super) mode: &'static str,
@@ -169,9 +171,8 @@ impl TlsOptions {
     fn authorities(&self) -> Result<Option<X509Store>> {
         let is_system = self.root.as_deref() == Some(Path::new("system"));
         let mut roots = match self.root.clone().or_else(|| account::in_home(".postgresql/root.crt")) {
-            // An OpenSSL that is compiled into the program does not know where this system keeps them.
-            Some(_) if is_system => from_der(&rustls_native_certs::load_native_certs().certs),
-            Some(path) => read_certificates("sslrootcert", &path)?,
+            Some(_) if is_system => system_authorities()?,
+            Some(path) => read_authorities(&path)?,
             None if self.mode.starts_with("verify-") => Vec::new(),
             None => {
                 let has_lists = self.revoked.is_some() || self.revoked_folder.is_some();
@@ -312,8 +313,17 @@ fn explained(error: &openssl::ssl::Error, connection: &SslRef) -> anyhow::Error 
 }
 
 /// Words the error of a login, in case it comes from OpenSSL.
-pub(super) fn reworded(error: anyhow::Error) -> anyhow::Error {
-    let inner = error.downcast_ref::<std::io::Error>().and_then(|error| error.get_ref()?.downcast_ref());
+pub(super) fn reworded(error: anyhow::Error, has_sent_certificate: bool) -> anyhow::Error {
+    let io = error.downcast_ref::<std::io::Error>();
+    // The reset can overtake the alert that names the server's reason.
+    let is_reset =
+        io.is_some_and(|io| matches!(io.kind(), ErrorKind::ConnectionReset | ErrorKind::BrokenPipe));
+    if is_reset && has_sent_certificate {
+        return anyhow!(
+            "{error}, probably because the server refuses the client certificate; {CLIENT_ADVICE}"
+        );
+    }
+    let inner = io.and_then(|error| error.get_ref()?.downcast_ref());
     inner.map(reason).map_or(error, anyhow::Error::msg)
 }
 
@@ -321,10 +331,7 @@ pub(super) fn reworded(error: anyhow::Error) -> anyhow::Error {
 fn reason(error: &openssl::ssl::Error) -> String {
     match error.ssl_error().and_then(|stack| stack.errors().first()?.reason()) {
         Some(reason) if reason.contains("alert certificate") || reason.ends_with("alert unknown ca") => {
-            format!(
-                "the server refuses the client certificate ({reason}); sslcert needs a current one from an authority \
-             that the server trusts, followed by any intermediate authorities"
-            )
+            format!("the server refuses the client certificate ({reason}); {CLIENT_ADVICE}")
         }
         reason => reason.map_or_else(|| error.to_string(), str::to_owned),
     }
@@ -332,6 +339,30 @@ fn reason(error: &openssl::ssl::Error) -> String {
 
 fn is_missing(path: &Path) -> bool {
     path.metadata().is_err_and(|error| matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory))
+}
+
+/// An OpenSSL that is compiled into the program does not know where this system keeps its authorities.
+fn system_authorities() -> Result<Vec<X509>> {
+    let found = rustls_native_certs::load_native_certs();
+    // Otherwise, a mistyped name would make us trust all public authorities instead.
+    if let Some(error) = found.errors.first().filter(|_| found.certs.is_empty()) {
+        bail!(
+            "cannot read the authorities for sslrootcert=system: {error}; check SSL_CERT_FILE and SSL_CERT_DIR"
+        );
+    }
+    Ok(from_der(&found.certs))
+}
+
+/// Unlike [`read_certificates`], also reads each `TRUSTED CERTIFICATE`, with the uses that it allows or rejects.
+fn read_authorities(path: &Path) -> Result<Vec<X509>> {
+    let mut store = X509StoreBuilder::new()?;
+    let lookup = store.add_lookup(X509Lookup::file())?;
+    if path.to_str().is_some_and(|name| lookup.load_cert_file(name, SslFiletype::PEM).is_ok()) {
+        return Ok(store.build().all_certificates().into_iter().collect());
+    }
+    // This says what is wrong with the file.
+    read_certificates("sslrootcert", path)?;
+    bail!("the sslrootcert {} has a malformed certificate, or its path is no UTF-8", path.display())
 }
 
 /// Reads a PEM file, which must have at least one certificate.

@@ -101,6 +101,12 @@ fn servers_are_trusted_where_psql_trusts_them() {
                 &through("basicConstraints=CA:TRUE\nnameConstraints=permitted;DNS:other.test"),
                 Some("permitted subtree"),
             ),
+            ("issue server db.shop.test ca ''; openssl x509 -in ca.crt -trustout -out trusted.crt", None),
+            (
+                &(through("basicConstraints=CA:TRUE")
+                    + "; openssl x509 -in middle.crt -addreject serverAuth | cat ca.crt - > trusted.crt"),
+                Some("rejected"),
+            ),
         ] {
             certify(&mut server, &site, commands, TRUST).await?;
             match refusal {
@@ -200,6 +206,7 @@ fn modes_default_files_and_revocations_are_obeyed() {
         let system = "host=db hostaddr=127.0.0.1 port=PORT user=NAME sslrootcert=system";
         clients.ours(&format!("SSL_CERT_FILE=ca.crt; {system}"), None)?;
         clients.ours(&format!("SSL_CERT_FILE=stranger.crt; {system}"), Some("no trusted authority"))?;
+        clients.ours(&format!("SSL_CERT_FILE=missing.crt; {system}"), Some("check SSL_CERT_FILE"))?;
         shell(&site, "cp stranger.crt .postgresql/root.crt")?;
         clients.both_refuse("URL?sslmode=require", "no trusted authority")?;
         shell(&site, "cp ca.crt .postgresql/root.crt")?;
