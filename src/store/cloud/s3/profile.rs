@@ -45,6 +45,7 @@ impl Profile {
             Some(named) => Err(profile.error(
                 named,
                 "does not exist, or has other characters than A-Z, a-z, 0-9 and _-/.%@:+ in its name; \
+                 it needs the heading [profile NAME] in the file config, or [NAME] in the file credentials, and \
                  `aws configure list-profiles` shows the profiles",
             )),
             None => Ok(profile),

@@ -225,7 +225,7 @@ fn transcode<'r, 'b>(
             Some(_) => format!(
                 "{fault}; the message has Confluent's framing, so check that its writer puts message indexes after the schema id"
             ),
-            None => fault,
+            None => format!("{fault}; it may be cut off, or have another format or type"),
         }
     })?;
     let mut transcoder = Transcoder::new(&root.null_strings, max_json_bytes);

@@ -133,7 +133,10 @@ fn the_entries_of_a_map_are_checked_like_other_messages() {
 #[test]
 fn an_error_quotes_no_value() {
     let error = decode(&varint(4_111_111_111_111_111)).unwrap_err();
-    assert_eq!(error, "invalid Protobuf for M: invalid key value");
+    assert_eq!(
+        error,
+        "invalid Protobuf for M: invalid key value; it may be cut off, or have another format or type"
+    );
 }
 
 #[test]

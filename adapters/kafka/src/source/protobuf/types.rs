@@ -184,8 +184,9 @@ fn each_message(messages: &mut [DescriptorProto], change: &impl Fn(&mut Descript
 fn pool_of(set: FileDescriptorSet) -> Result<DescriptorPool, String> {
     let loaded = std::panic::catch_unwind(|| DescriptorPool::from_file_descriptor_set(set));
     loaded.map_err(|_| damaged("its definitions cannot be loaded"))?.map_err(|reason| {
+        let place = reason.file().map_or_default(|file| format!(" in {file}"));
         format!(
-            "{reason}: compile the set from a copy of the .proto files in which you rename or remove such a field, or \
+            "{reason}{place}: compile the set from a copy of the .proto files in which you rename or remove such a field, or \
              import the file of such a type directly"
         )
     })

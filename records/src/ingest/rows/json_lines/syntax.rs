@@ -72,6 +72,9 @@ pub(super) fn expected(line: &str, at: usize, expected: &'static str) -> Fault {
         None => "the end of the line".to_owned(),
         Some('/') => COMMENT.to_owned(),
         Some(letter) if letter.is_control() => format!("the control character {letter:?}"),
+        Some(letter) if letter.is_whitespace() && letter != ' ' || letter == '\u{feff}' => {
+            format!("the invisible character U+{:04X}", u32::from(letter))
+        }
         Some(letter) => format!("`{letter}`"),
     };
     Fault::syntax(at, expected, found)

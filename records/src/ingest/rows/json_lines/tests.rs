@@ -161,6 +161,12 @@ fn numbers_keep_all_digits() {
 }
 
 #[test]
+fn an_invisible_character_is_named() {
+    assert_eq!(refused("{\"a\":\u{a0}1}").2, "the invisible character U+00A0");
+    assert_eq!(refused("{\"a\":1\u{feff}}").2, "the invisible character U+FEFF");
+}
+
+#[test]
 fn a_number_may_have_any_length() {
     let long = "9".repeat(5000);
     let line = format!(r#"{{"a":[{long},-{long}.5],"b":"\n","c":{long}}}"#);
