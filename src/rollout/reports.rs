@@ -39,9 +39,10 @@ impl Reports<'_> {
         )))
     }
 
-    /// Returns the verdict if a consumer of a named ring may hang or have died of the version, and none has replaced it.
+    /// Returns the verdict if a consumer of a named ring may hang or have died of the version, and has no successor.
     ///
-    /// `is_overdue` judges those that serve the version. Others may have hung while they loaded it, unless they were silent before its `first_report`.
+    /// `is_overdue` judges those that serve the version. Others may have hung while they loaded it, unless they were
+    /// silent before its `first_report`.
     pub(super) fn absence(
         &self,
         first_report: SystemTime,

@@ -70,7 +70,8 @@ impl Servers {
         }
     }
 
-    /// Tells whether a consumer has neither served a whole wait of its own, nor reported since the monotonic time `end` of the ring's wait.
+    /// Tells whether a consumer has neither served a whole wait of its own, nor reported since the monotonic time `end`
+    /// of the ring's wait.
     pub(super) fn is_overdue(
         &self,
         name: &ObjectName,

@@ -116,7 +116,8 @@ impl LossCheck<'_> {
         if refused.is_empty() { Ok(()) } else { Err(refusal(input, &refused, new, &stored)) }
     }
 
-    /// Refuses JSON whose objects leave out a member that would read as zero, although the program that has declared it may have another default.
+    /// Refuses JSON whose objects leave out a member that would read as zero, although the program that has declared it
+    /// may have another default.
     pub(super) fn refuse_zeroed(self, input: &TypeInput, schema: &Schema) -> Result<()> {
         let Some(records) = input.records.get().filter(|_| input.is_json()) else { return Ok(()) };
         let (differences, content) = (Differences::of(records, schema, &input.name), self.options.content);

@@ -1,8 +1,8 @@
 //! The names under which the service answers.
 //!
 //! Any web site can point its own name at the address of a service, and read the answers through a visitor's browser (DNS rebinding). Such a request has
-//! the name of that site in `Host`. Nothing else gives it away: over plain HTTP, browsers send no `Sec-Fetch-*`, a GET of the same origin has no `Origin`,
-//! and a script may set `User-Agent`.
+//! the name of that site in `Host`. Nothing else gives it away: over plain HTTP, browsers send no `Sec-Fetch-*`, a GET
+//! of the same origin has no `Origin`, and a script may set `User-Agent`.
 
 use std::net::IpAddr;
 use std::sync::Arc;
