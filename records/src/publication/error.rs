@@ -28,7 +28,6 @@ impl Classify for OptionsError {
 #[error("{}", Message::of(self))]
 pub(super) enum Mismatch {
     MissingColumns { type_name: String, columns: String, fill: Advice, allow: Advice },
-    MissingMember { files: String, facts: String, may_merge: bool },
     OmittedFields { type_name: String, columns: String, allow: Advice },
     MovedColumn { type_name: String, column: String, fill: Advice, allow: Advice },
     RenamedColumns { type_name: String, missing: String, new: String, fill: Advice, allow: Advice },
@@ -63,16 +62,6 @@ impl Classify for Mismatch {
                     + allow_or_drop(allow, type_name)
                     + "; if another column has the values, "
                     + fill.clone()
-            }
-            Self::MissingMember { files, facts, may_merge } => {
-                let refusal = Message::new(format!(
-                    "{files}: {facts}, but its field cannot be null and has no stored default; give it a value in each of them"
-                ));
-                if *may_merge {
-                    refusal + ", or " + Advice::Merge + " to keep the stored values"
-                } else {
-                    refusal
-                }
             }
             Self::OmittedFields { type_name, columns, allow } => {
                 let facts =

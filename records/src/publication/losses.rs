@@ -11,10 +11,10 @@ use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, Result, State};
 
 use super::error::Mismatch;
-use super::members::{Differences, Missing, Zeroed, top_level_fields};
+use super::members::{Differences, Missing, Share, Zeroed, top_level_fields};
 use super::types::TypeInput;
 use super::{Content, InputOptions};
-use crate::ingest::{EncodeOptions, InputError, MissingFields, Order, encode_with};
+use crate::ingest::{EncodeOptions, InputError, MissingFields, Order, Source, encode_with};
 
 /// Compares the files of a version with the fields that the newest one fills.
 #[derive(Clone, Copy)]
@@ -116,30 +116,27 @@ impl LossCheck<'_> {
         if refused.is_empty() { Ok(()) } else { Err(refusal(input, &refused, new, &stored)) }
     }
 
-    /// Refuses JSON whose objects leave out a member that would read as zero, although the program that has declared it
-    /// may have another default.
-    pub(super) fn refuse_zeroed(self, input: &TypeInput, schema: &Schema) -> Result<()> {
-        let Some(records) = input.records.get().filter(|_| input.is_json()) else { return Ok(()) };
+    /// Makes JSON need the members that would read as zero, although the program that has declared them may have
+    /// another default.
+    pub(super) fn need_zeroed(self, input: &mut TypeInput, schema: &Schema) {
+        let Some(records) = input.records.get() else { return };
         let (differences, content) = (Differences::of(records, schema, &input.name), self.options.content);
-        let (lost, key) = (differences.lacking(|_| true), input.key_or_known(Some(schema)));
-        // A field that the version does not fill reads as null. A merge cannot lose a field within a list.
+        // A merge cannot lose a field within an object.
+        let lost = differences.lacking(|missing| content != Content::Merges || !missing.is_nested);
+        // A field that the version does not fill reads as null.
         let is_null = |field: &String| {
-            content != Content::Merges && lost.contains(field)
+            lost.contains(field)
                 || content != Content::Complete && self.remembered.unfilled.contains(&input.name, field)
         };
-        let is_refused = |zeroed: &&Zeroed| {
-            // A merge keeps the stored values, except in the lists that it replaces.
-            let is_kept = content == Content::Merges && !zeroed.column.contains("[]");
-            // The error about a missing key names the line.
-            !(is_kept
-                || key.contains(&zeroed.column)
-                || zeroed.fields.iter().all(is_null)
-                || zeroed.is_default(schema))
-        };
-        let Some(zeroed) = differences.zeroed.iter().find(is_refused) else { return Ok(()) };
-        let (files, facts) = (input.file_names().join(", "), zeroed.describe(&input.name));
-        let may_merge = content != Content::Complete && !zeroed.column.contains("[]");
-        Err(Mismatch::MissingMember { files, facts, may_merge }.into())
+        let needed: Vec<_> = (differences.zeroed.iter())
+            .filter(|zeroed| !zeroed.fields.iter().all(is_null) && !zeroed.is_default(schema))
+            .map(|zeroed| zeroed.member.clone())
+            .collect();
+        if !needed.is_empty() && input.sources.iter().any(Source::is_json) {
+            // The inspection has encoded these records without the check.
+            input.restatement.take();
+            input.sources.iter_mut().for_each(|source| source.need_members(&needed));
+        }
     }
 
     /// Returns a note on each field that is stored as zero, because some objects of JSON leave it out.
@@ -148,16 +145,26 @@ impl LossCheck<'_> {
         let applies = input.is_json() && self.options.content != Content::Merges;
         let Some(records) = input.records.get().filter(|_| applies) else { return Vec::new() };
         let is_listed = |field: &String| self.remembered.unfilled.contains(&input.name, field);
-        let needs_note = |zeroed: &&Zeroed| match zeroed.is_nested {
-            true => zeroed.given.count > 0 || !zeroed.fields.iter().all(is_listed),
-            // A lost column, or a change that lacks one, is refused unless the user has allowed it.
-            false => zeroed.given.count > 0 && self.options.content == Content::Complete,
-        };
         let note = |zeroed: &Zeroed| {
-            let (facts, value) = (zeroed.describe(&input.name), zeroed.value);
-            format!("{facts}, and is stored as {value} there, because its field cannot be null")
+            let Share { count, all } = zeroed.given?;
+            let needs_note = match zeroed.is_nested {
+                true => count > 0 || !zeroed.fields.iter().all(is_listed),
+                // A lost column, or a change that lacks one, is refused unless the user has allowed it.
+                false => count > 0 && self.options.content == Content::Complete,
+            };
+            (needs_note && (count == 0 || zeroed.is_default(schema))).then(|| {
+                format!(
+                    "the member {} of {} is missing in {} of {all} {}, and is stored as {} there, because its field \
+                     cannot be null",
+                    zeroed.column,
+                    input.name,
+                    all - count,
+                    if zeroed.is_nested { "objects" } else { "records" },
+                    zeroed.value
+                )
+            })
         };
-        Differences::of(records, schema, &input.name).zeroed.iter().filter(needs_note).map(note).collect()
+        Differences::of(records, schema, &input.name).zeroed.iter().filter_map(note).collect()
     }
 
     /// Returns the top-level columns whose loss the dataset has accepted.

@@ -40,20 +40,15 @@ pub(super) struct Zeroed {
     pub(super) is_nested: bool,
     /// The struct that has the field.
     pub(super) owner: StructIndex,
-    /// The objects that have the member.
-    pub(super) given: Share,
+    /// The names of its struct or group, and of the field.
+    pub(super) member: (String, String),
+    /// The objects that have the member, if the inspection has counted them.
+    pub(super) given: Option<Share>,
     /// What the others read as.
     pub(super) value: &'static str,
 }
 
 impl Zeroed {
-    /// Says how many objects of a type lack the member.
-    pub(super) fn describe(&self, type_name: &str) -> String {
-        let Share { count, all } = self.given;
-        let objects = if self.is_nested { "objects" } else { "records" };
-        format!("the member {} of {type_name} is missing in {} of {all} {objects}", self.column, all - count)
-    }
-
     /// Tells whether zero is the default. Cap'n Proto says so, but a class or struct keeps its defaults to itself.
     pub(super) fn is_default(&self, schema: &Schema) -> bool {
         // Only the compiler of Cap'n Proto gives a struct an id of its own.
@@ -135,13 +130,15 @@ impl Search<'_> {
         for field in &definition.fields {
             let (name, names) = (field.shown_name(), StoredField::names_in(schema, owner, &groups, field));
             let shape = members.remove(name);
-            if let Some((value, given)) = zero_value(field).zip(partial_share(shape, object)) {
+            let given = share(shape, object);
+            if let Some(value) = zero_value(field).filter(|_| given.is_none_or(|it| it.count < it.all)) {
                 let (column, is_nested) = (format!("{prefix}{name}"), !prefix.is_empty());
                 self.found.zeroed.push(Zeroed {
                     column,
                     fields: names.clone(),
                     is_nested,
                     owner,
+                    member: (definition.name.clone(), field.name.clone()),
                     given,
                     value,
                 });
@@ -224,13 +221,12 @@ fn zero_value(field: &Field) -> Option<&'static str> {
     }
 }
 
-/// Returns the share of the `objects` that have a scalar `member`, unless all have it.
-fn partial_share(member: Option<&Shape>, objects: &ObjectShape) -> Option<Share> {
+/// Returns the share of the `objects` that have a scalar `member`, if they were counted.
+fn share(member: Option<&Shape>, objects: &ObjectShape) -> Option<Share> {
     let sides = member.iter().flat_map(|it| [it.null, it.boolean, it.integer, it.float, it.text]);
     let share = Share { count: sides.map(|side| side.count).sum(), all: objects.side.count };
-    // The entries of empty maps have a member without values.
-    let is_counted = member.is_none() || share.count > 0;
-    (is_counted && share.count < share.all).then_some(share)
+    // The entries of empty maps have a member without values, and so has Parquet whose values were not read.
+    (member.is_none() || share.count > 0).then_some(share)
 }
 
 /// A column of Parquet whose values were not read has no nulls either.

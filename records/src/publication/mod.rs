@@ -282,7 +282,7 @@ impl Input {
                 format!("the dataset has the key to remove {key:?} only without its spaces: remove them");
             return Err(hollowcast::Error::new(hollowcast::ErrorKind::Invalid, problem));
         }
-        types.iter().try_for_each(|input| losses.refuse_zeroed(input, &schema)).map_err(on_one_line)?;
+        types.iter_mut().for_each(|input| losses.need_zeroed(input, &schema));
         let mut included = FieldNames::default();
         types.iter().for_each(|input| included.extend(input.omissions.inclusions()));
         let included = options.schema.is_none().then_some(included);

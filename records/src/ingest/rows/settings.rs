@@ -24,6 +24,8 @@ pub(in crate::ingest) struct TableSettings {
     pub(in crate::ingest) fills: Arc<[Fill]>,
     /// The top-level fields that a changed record may lack.
     pub(in crate::ingest) optional_fields: Vec<String>,
+    /// The fields that objects of JSON must have, each after the name of its struct or group.
+    pub(in crate::ingest) needed_members: Vec<(String, String)>,
     pub(in crate::ingest) expected: Arc<Expected>,
     pub(in crate::ingest) types: TypeNames,
     /// Whether the rows are keys, which have no header and no dialect.

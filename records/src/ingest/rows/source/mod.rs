@@ -128,6 +128,13 @@ impl Source {
         self.table.optional_fields = fields.to_vec();
     }
 
+    /// Makes the objects of a JSON file need these fields, each given after the name of its struct or group.
+    pub(crate) fn need_members(&mut self, fields: &[(String, String)]) {
+        if self.is_json() {
+            self.table.needed_members = fields.to_vec();
+        }
+    }
+
     /// Tells the file its type and all types of the version, which the options may name.
     pub(crate) fn belong_to(&mut self, own: &str, all: &Arc<[String]>) {
         (self.table.types.own, self.table.types.all) = (own.to_owned(), Arc::clone(all));

@@ -14,15 +14,18 @@ use crate::ingest::rows::json_lines::{Members, Value};
 type Stored<'s> = (DynamicStruct<'s>, StructPosition);
 
 /// The values that a file gives to the fields of a struct.
-struct Given<'s, 'v> {
+pub(super) struct Given<'s, 'v> {
     definition: &'s StructDefinition,
     /// In the order of the fields.
-    values: Vec<Option<Value<'v>>>,
+    pub(super) values: Vec<Option<Value<'v>>>,
     has_union_member: bool,
 }
 
 impl<'s, 'v> Given<'s, 'v> {
-    fn new(definition: &'s StructDefinition, members: impl Iterator<Item = (&'v str, Value<'v>)>) -> Self {
+    pub(super) fn new(
+        definition: &'s StructDefinition,
+        members: impl Iterator<Item = (&'v str, Value<'v>)>,
+    ) -> Self {
         let mut given =
             Self { definition, values: vec![None; definition.fields.len()], has_union_member: false };
         let mut cursor = 0;
@@ -77,24 +80,26 @@ impl<'t> RecordEncoder<'t> {
         let partition =
             target.partition.iter().map(|column| -> (&'v str, Value<'v>) { (&column.name, Value::Null) });
         let members = partition.chain(members);
-        let given = || Given::new(target.schema().structure(target.record_type.structure), members);
+        let structure = target.record_type.structure;
+        let given = || Given::new(target.schema().structure(structure), members.clone());
+        let refuse_zeroed = |stored: Option<DynamicStruct<'_>>| match target.needed_members {
+            [] => Ok(()),
+            _ => target.refuse_zeroed(structure, members.clone(), stored),
+        };
         if let Some(table) = options.merge_into
             && let Some(row) = self.stored_row(table)?
         {
             return row.with_whole(|record| {
-                let record = record.undamaged().map_err(refused)?;
-                self.merge(
-                    root,
-                    &given(),
-                    DynamicStruct::new(target.schema(), target.record_type.structure, record),
-                )
+                let stored =
+                    DynamicStruct::new(target.schema(), structure, record.undamaged().map_err(refused)?);
+                refuse_zeroed(Some(stored))?;
+                self.merge(root, &given(), stored)
             });
         }
         if options.needs_all_fields {
-            given().refuse_missing(target.optional_fields, options.merge_into.is_some())
-        } else {
-            Ok(())
+            given().refuse_missing(target.optional_fields, options.merge_into.is_some())?;
         }
+        refuse_zeroed(None)
     }
 
     /// Finds the record of `table` that has the key of the current one.

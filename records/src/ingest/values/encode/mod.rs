@@ -14,6 +14,7 @@ mod duplicates;
 mod keyed;
 mod labelled;
 mod missing;
+mod needed;
 mod object;
 mod outlet;
 mod partition;

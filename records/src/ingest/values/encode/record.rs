@@ -32,6 +32,8 @@ pub(in super::super) struct Target<'s> {
     pub(super) partition: &'s [PartitionColumn],
     /// The top-level fields that the records of the current file may lack, whatever the options say.
     pub(super) optional_fields: &'s [String],
+    /// The fields that the objects of the current file must have, each after the name of its struct or group.
+    pub(super) needed_members: &'s [(String, String)],
     /// The stated spellings of the current file. The address of a label in the schema stands for its field.
     pub(super) patterns: Vec<(&'s Logical, &'s DatePattern)>,
     /// Whether the dates of the current file may be values, which have no spelling, beside texts.
@@ -66,6 +68,7 @@ impl<'s> Target<'s> {
             options,
             partition: &[],
             optional_fields: &[],
+            needed_members: &[],
             patterns: Vec::new(),
             has_typed_dates: false,
             masks_host_bits: false,
@@ -78,6 +81,7 @@ impl<'s> Target<'s> {
     pub(super) fn begin_file(&mut self, source: &'s Source) {
         self.partition = &source.origin.partition;
         self.optional_fields = &source.table().optional_fields;
+        self.needed_members = &source.table().needed_members;
         self.has_typed_dates = source.is_workbook();
         self.masks_host_bits = source.table().options.mask_host_bits;
         let (schema, structure) = (self.schema, self.record_type.structure);
