@@ -29,6 +29,9 @@ fn a_nats_cluster_conforms_also_after_its_leader_was_killed() {
     with_servers(async {
         let mut cluster = NatsCluster::start().await?;
         let bus = NatsBus::open(&cluster.url())?;
+        // A cluster that has just started can take longer to create the bucket than an announcement waits.
+        let probe = announcement(&Store::memory().dataset("probe")?, 1);
+        Polling::every_ms(100).until(async || bus.announce(&probe).await).await?;
         conforms(&bus, &Timing::default()).await;
 
         let leader = cluster.leader_of("KV_hollowcast").await?;

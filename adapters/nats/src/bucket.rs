@@ -3,11 +3,15 @@
 //! Watchers subscribe to the subject of their key instead of reading the bucket. An announcement then reaches them in one hop, also while the bucket is
 //! missing or has no leader, and the servers keep no state for the many members of a fleet. The bucket only answers for the time before a subscription.
 
+use std::error::Error as _;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use async_nats::jetstream::context::GetStreamErrorKind;
+use async_nats::jetstream::context::{
+    CreateKeyValueError, CreateKeyValueErrorKind, CreateStreamError, CreateStreamErrorKind,
+    GetStreamErrorKind,
+};
 use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::response::Response;
 use async_nats::jetstream::{self, ErrorCode, kv};
@@ -137,6 +141,10 @@ impl Bucket {
                 let creating = Box::pin(jetstream.create_key_value(config));
                 match self.answer(&["\"$JS.API.INFO", "\"$JS.API.STREAM.CREATE."], creating).await {
                     Ok(Ok(_)) => return Ok(()),
+                    // A bucket keeps its number of replicas, so a passing problem must not lower it.
+                    Ok(Err(error)) if is_clustered && is_passing(&error) => {
+                        return Err(Failure::NoResponders);
+                    }
                     Ok(Err(error)) => reason = error.to_string(),
                     Err(Failure::Refused(reason)) => return Err(Failure::NotCreated(reason)),
                     Err(failure) => return Err(failure),
@@ -196,6 +204,21 @@ impl Bucket {
             Failure::Refused(reason) => NatsError::Refused { reason },
             Failure::NotCreated(reason) => NatsError::NoBucket { bucket, reason },
         }
+    }
+}
+
+/// Tells whether a cluster has refused a bucket only because it waits for a server or for an election.
+fn is_passing(error: &CreateKeyValueError) -> bool {
+    let source = error.source().and_then(|source| source.downcast_ref::<CreateStreamError>());
+    match source.map(CreateStreamError::kind) {
+        // A cluster with too few servers answers with the same code.
+        Some(CreateStreamErrorKind::JetStream(error)) if error.kind() == ErrorCode::CLUSTER_NO_PEERS => {
+            error.to_string().contains("peer offline")
+        }
+        Some(CreateStreamErrorKind::JetStream(error)) => error.kind() == ErrorCode::CLUSTER_NOT_AVAILABLE,
+        Some(kind) => kind == CreateStreamErrorKind::JetStreamUnavailable,
+        // The client asks for the account's limits first.
+        None => error.kind() == CreateKeyValueErrorKind::JetStream,
     }
 }
 

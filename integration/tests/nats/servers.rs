@@ -57,6 +57,23 @@ fn a_bucket_without_a_leader_is_not_called_missing() {
 }
 
 #[test]
+fn a_cluster_that_is_still_starting_gets_a_bucket_that_outlasts_its_leader() {
+    with_servers(async {
+        let mut cluster = NatsCluster::start().await?;
+        cluster.nodes.iter_mut().for_each(|node| node.process.kill());
+        // These two know that there is a third server, but have not heard from it.
+        let [first, second, third] = &mut cluster.nodes;
+        tokio::try_join!(first.process.restart(), second.process.restart())?;
+        let producer = Client::open(&first.url())?;
+        _ = producer.bus.announce(&announcement(&MOVIES, 1)).await;
+        third.process.restart().await?;
+        producer.announce(2).await?;
+        cluster.leader_of("KV_hollowcast").await?.process.kill();
+        Client::open(&cluster.url())?.announce(3).await
+    });
+}
+
+#[test]
 fn a_distant_server_gets_the_announcement() {
     with_servers(async {
         let (server, toxiproxy) = (NatsServer::start().await?, Toxiproxy::start().await?);
