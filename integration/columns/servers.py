@@ -29,7 +29,8 @@ def run(command: list[str], **options: Any) -> None:
 class PostgresServer:
     def __init__(self) -> None:
         self.folder, self.port = Path(tempfile.mkdtemp()), free_port()
-        self.programs = SERVERS / "postgres/bin"
+        # The user `nobody` may not be able to enter the folder that has the link.
+        self.programs = (SERVERS / "postgres/bin").resolve()
         # PostgreSQL refuses to run as root.
         user = {"user": NOBODY, "group": NOBODY} if os.getuid() == 0 else {}
         if user:
