@@ -211,9 +211,9 @@ impl Bucket {
 fn is_passing(error: &CreateKeyValueError) -> bool {
     let source = error.source().and_then(|source| source.downcast_ref::<CreateStreamError>());
     match source.map(CreateStreamError::kind) {
-        // A cluster with too few servers answers with the same code.
+        // These reasons stand for a server that has not reported yet. A cluster that is too small gives none.
         Some(CreateStreamErrorKind::JetStream(error)) if error.kind() == ErrorCode::CLUSTER_NO_PEERS => {
-            error.to_string().contains("peer offline")
+            ["peer offline", "miscellaneous issue"].iter().any(|reason| error.to_string().contains(reason))
         }
         Some(CreateStreamErrorKind::JetStream(error)) => error.kind() == ErrorCode::CLUSTER_NOT_AVAILABLE,
         Some(kind) => kind == CreateStreamErrorKind::JetStreamUnavailable,
