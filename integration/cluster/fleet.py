@@ -72,12 +72,14 @@ def publish(edition: str, size: tuple[int, int, int] = GOOD, options: str = "") 
     count, title, description = size
     say(f"publishing '{edition}' with {count} records {options}")
     rows = f"""BEGIN {{
-        for (text = "x"; length(text) < {title + description}; text = text text);
+        for (text = "x"; length(text) < {title}; text = text text);
+        # Packed rows would compress a text that repeats itself.
+        for (n = 0; n < {description and count + description}; n++) noise = noise sprintf("%c", 48 + int(rand() * 75))
         print "id,edition,title,description"
         for (n = 0; n < {count}; n++) {{
             # Equal texts would be stored only once.
             own = n * 7919 % {count} text
-            print "item-" n ",{edition}," substr(own, 1, {title}) ",a" substr(own, 1, {description})
+            print "item-" n ",{edition}," substr(own, 1, {title}) ",a" substr(noise, n + 1, {description})
         }}
     }}"""
     operate(f"awk '{rows}' > items.csv")
