@@ -188,9 +188,9 @@ check_configuration() {
     accepts_keys producer service/produce.toml bus state_dir trust signing_key
     for file in deploy/serve.toml "$output"/*.serve.toml; do
         # Secrets exist only in a pod, so a variable stands in for their tokens.
-        local token=(HOLLOWCAST_HTTP_TOKEN=example)
-        if grep -q '^allow_anonymous = true' "$file"; then token=(); fi
-        env "${token[@]}" HOLLOWCAST_HTTP_TOKENS_FILE='' HOLLOWCAST_HTTP_TLS_CERTIFICATE='' HOLLOWCAST_HTTP_TLS_KEY='' \
+        local access=HOLLOWCAST_HTTP_TOKEN=example
+        if grep -qs HOLLOWCAST_HTTP_ALLOW_ANONYMOUS "${file%.serve.toml}.yaml"; then access=HOLLOWCAST_HTTP_ALLOW_ANONYMOUS=true; fi
+        env "$access" HOLLOWCAST_HTTP_TOKENS_FILE='' HOLLOWCAST_HTTP_TLS_CERTIFICATE='' HOLLOWCAST_HTTP_TLS_KEY='' \
             "$target/debug/hollowcast" serve --config "$file" --check >/dev/null || fail "hollowcast serve refuses $file"
     done
     for file in deploy/producer.toml deploy/postgres.toml "$output"/*.producer.toml; do

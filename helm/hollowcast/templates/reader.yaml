@@ -2,7 +2,12 @@
 {{- if .Values.reader.enabled }}
 {{- $defaults := dict "datasets" (list .Values.url) "ready" (dict "all_datasets" true) "log" (dict "format" "json") }}
 {{- $settings := deepCopy .Values.reader }}
-{{- $_ := set $settings.config "http" (include "hollowcast.readerHttp" . | fromYaml) }}
+{{- $http := include "hollowcast.readerHttp" . | fromYaml }}
+{{- $_ := set $settings.config "http" (omit $http "allow_anonymous") }}
+{{- /* Old and new pods share the file during an upgrade or a rollback, but each restarts with its own variables. */}}
+{{- if $http.allow_anonymous }}
+{{- $_ := set $settings "env" (prepend ($settings.env | default list) (dict "name" "HOLLOWCAST_HTTP_ALLOW_ANONYMOUS" "value" "true")) }}
+{{- end }}
 {{- $reader := merge (dict "role" "reader" "settings" $settings "command" "serve" "file" "serve.toml" "port" 8080 "defaults" $defaults) . }}
 {{- $is_daemon := eq .Values.reader.kind "DaemonSet" }}
 {{- $has_parts := eq .Values.reader.kind "StatefulSet" }}

@@ -325,8 +325,10 @@ class Access(unittest.TestCase):
         self.assertEqual(path["backend"]["service"]["port"], {"name": port["name"]})
 
     def test_readers_are_anonymous_only_by_choice(self):
-        self.assertIs(self.http("minimal")["allow_anonymous"], True)
-        for release in "guarded", "ingress", "kv", "load-balancer":
+        for release in "minimal", "guarded", "ingress", "kv", "load-balancer":
+            consent = variables(release, "reader").get("HOLLOWCAST_HTTP_ALLOW_ANONYMOUS")
+            self.assertEqual(consent, "true" if release == "minimal" else None)
+            # A reader of the last release may restart with this file.
             self.assertNotIn("allow_anonymous", self.http(release))
 
     def test_the_hosts_include_service_and_ingress(self):
