@@ -37,6 +37,26 @@ fn later_names_match_the_fields_in_tables_and_in_json() {
 }
 
 #[test]
+fn a_column_that_returns_keeps_its_spelling_of_dates() {
+    let (narrow, wide) = ("id,price\n1,2\n", "id,price,day\n1,2,1/15/2028\n");
+    for (options, day) in [(&[][..], "2028-01-15"), (&["--column", "day=Text"], "1/15/2028")] {
+        for is_rollback in [true, false] {
+            let sandbox = dataset(narrow);
+            publish(&sandbox, "2.csv", wide, options).succeeds();
+            if is_rollback {
+                sandbox.run("rollback", &["1"]).succeeds();
+                publish(&sandbox, "4.csv", wide, &[]).fails(13, &[]);
+                sandbox.run("unpin", &["latest"]).succeeds();
+            } else {
+                publish(&sandbox, "3.csv", narrow, &["--allow-missing=day"]).succeeds();
+                publish(&sandbox, "4.csv", wide, &[]).succeeds();
+            }
+            assert_eq!(records(&sandbox), format!("{{'id':1,'price':2,'day':'{day}'}}"));
+        }
+    }
+}
+
+#[test]
 fn only_unquoted_cells_are_trimmed() {
     reads("id,a,b\n1, x\u{a0},\" y \"\n", &[], "{'id':1,'a':'x','b':' y '}", &[]);
     for option in ["--no-quotes", "--escapes"] {

@@ -166,6 +166,12 @@ impl Expected {
     pub(in crate::ingest) fn remembers(&self, column: &str, spelling: &str) -> bool {
         self.spellings.contains(&format!("{column}={spelling}"))
     }
+
+    /// Whether the dataset remembers any pattern of dates for a column.
+    pub(in crate::ingest) fn remembers_dates(&self, column: &str) -> bool {
+        let start = format!("{column}=%");
+        self.spellings.iter().any(|spelling| spelling.starts_with(&start))
+    }
 }
 
 /// Returns a name in lower case, without whitespace, `_` and `-`.

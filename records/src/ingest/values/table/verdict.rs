@@ -212,7 +212,10 @@ impl<'c> Cells<'c> {
             && match self.column.kind {
                 None => *words <= FEW_WORDS && *dates > words + self.seen.numbers(),
                 Some(Kind::Date) => expected.patterns.iter().all(|(column, _)| *column != self.column.name),
-                Some(Kind::Text) => !self.is_given() && self.all_stored(is_iso_date),
+                Some(Kind::Text) if self.is_given() => false,
+                Some(Kind::Text) if self.any_stored(|_| true) => self.all_stored(is_iso_date),
+                // The field has no values after a rollback, or after a version without its column.
+                Some(Kind::Text) => expected.remembers_dates(&self.column.name),
                 Some(_) => false,
             }
     }
