@@ -55,7 +55,8 @@ impl AccessConfiguration {
         }
         let reason = format!(
             "everybody who reaches {address} could read all records; require a token with {TOKEN_VARIABLE} or \
-             --tokens-file (see docs/http.md), or in a trusted network pass --allow-anonymous or set http.allow_anonymous = true"
+             --tokens-file (see docs/http.md), or in a trusted network pass --allow-anonymous or set http.allow_anonymous = true \
+             (reader.allowAnonymous in the Helm chart)"
         );
         Err(ConfigurationError::new("http.listen", reason))
     }
