@@ -32,17 +32,20 @@ trial_arm() {
 }
 
 trial_damage() {
-    HOLLOWCAST_FLIPS=${FLIPS:-48} cargo test --locked --test library rules::damage:: -- --show-output
-    HOLLOWCAST_KILLS=${KILLS:-300} cargo test --locked --test cli killed:: -- --show-output
+    share_build
+    HOLLOWCAST_FLIPS=${FLIPS:-48} cargo test --locked --workspace --test library rules::damage:: -- --show-output
+    HOLLOWCAST_KILLS=${KILLS:-300} cargo test --locked --workspace --test cli killed:: -- --show-output
 }
 
 trial_faults() {
     scripts/servers.sh versitygw nats-server toxiproxy
-    cargo test --locked -p hollowcast-integration --test faults -- --include-ignored --show-output
+    share_build
+    cargo test --locked --workspace --test faults -- --include-ignored --show-output
 }
 
 trial_model() {
-    HOLLOWCAST_MODEL_CHAINS=${CHAINS:-1000} cargo test --locked --test model
+    share_build
+    HOLLOWCAST_MODEL_CHAINS=${CHAINS:-1000} cargo test --locked --workspace --test model
 }
 
 trial_simulation() {
@@ -69,19 +72,22 @@ trial_miri() {
 }
 
 trial_small-disk() {
-    HOLLOWCAST_VERSIONS=${VERSIONS:-500} HOLLOWCAST_RECORDS=${RECORDS:-1000} HOLLOWCAST_DELTAS=${DELTAS:-rows} \
-        cargo test --locked --test library small_disk:: -- --ignored --nocapture
     choose_program
+    share_build
+    HOLLOWCAST_VERSIONS=${VERSIONS:-500} HOLLOWCAST_RECORDS=${RECORDS:-1000} HOLLOWCAST_DELTAS=${DELTAS:-rows} \
+        cargo test --locked --workspace --test library small_disk:: -- --ignored --nocapture
     HOLLOWCAST_PROGRAM=$program integration/small-disk/run.sh
 }
 
 trial_histories() {
     scripts/servers.sh golangci-lint eslint nats-server
-    cargo build --locked -p hollowcast-cli -p hollowcast-node -p hollowcast-python
+    share_build
+    cargo build --locked --workspace --lib --test cli --test python --test addon
     SEEDS=${SEEDS:-50} HOLLOWCAST_SOAK=${SOAK:-} integration/readers/run.sh
 }
 
 trial_frameworks() {
+    share_build
     cargo build --locked --workspace --lib --test cli --test python --test addon
     integration/frameworks/run.sh "$target/debug" "${parts[@]}"
 }
@@ -170,6 +176,14 @@ trial_kubernetes() {
 
 trial_compose() {
     integration/cluster/trial.sh compose
+}
+
+# Takes the build settings of the other suites, but not their temporary folder in memory. With --workspace, a trial then
+# reuses their build.
+share_build() {
+    export TMPDIR=${TMPDIR:-/tmp} CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
+    # shellcheck source=scripts/build-settings.sh
+    source scripts/build-settings.sh
 }
 
 # Sets `program` to HOLLOWCAST_PROGRAM, or else to an optimised build that all trials share.
