@@ -326,8 +326,9 @@ class Access(unittest.TestCase):
 
     def test_readers_are_anonymous_only_by_choice(self):
         for release in "minimal", "guarded", "ingress", "kv", "load-balancer":
-            consent = variables(release, "reader").get("HOLLOWCAST_HTTP_ALLOW_ANONYMOUS")
-            self.assertEqual(consent, "true" if release == "minimal" else None)
+            listed = pod(release, "reader")["spec"]["containers"][0]["env"]
+            consents = [each["value"] for each in listed if each["name"] == "HOLLOWCAST_HTTP_ALLOW_ANONYMOUS"]
+            self.assertEqual(consents, ["true"] if release == "minimal" else [])
             # A reader of the last release may restart with this file.
             self.assertNotIn("allow_anonymous", self.http(release))
 
