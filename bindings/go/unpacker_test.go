@@ -172,6 +172,9 @@ func sameWords(one, other Record) bool {
 	return isSame
 }
 
+// largestCopy is that of a row full of bools, which each take the 16 bytes of an any, with 32 MiB for the rest.
+const largestCopy = mostRowWords*64*16 + 1<<25
+
 // readAll tells whether a section can be opened. It must not panic, hang or allocate much.
 func readAll(t *testing.T, read func([]byte) (*State, error), section []byte) bool {
 	state, err := read(section)
@@ -203,7 +206,7 @@ func readAll(t *testing.T, read func([]byte) (*State, error), section []byte) bo
 			reads[at]()
 			// A damaged code can make each row as large as the format allows. One copy of such a row is enough, because
 			// the fuzzer fails an input that takes ten seconds.
-			if used := allocated() - before; used > 1<<28 {
+			if used := allocated() - before; used > largestCopy {
 				t.Fatalf("copies of a record have taken %d bytes", used)
 			} else if used > 1<<23 {
 				return true
@@ -274,7 +277,8 @@ func FuzzPackedSection(f *testing.F) {
 	section, read := loadSample(f)
 	f.Add([]byte{})
 	f.Add([]byte{200, 0, 255, 0, 9, 1})
-	f.Add([]byte("b*v")) // Makes a huge list.
+	f.Add([]byte("b*v"))     // Makes a huge list.
+	f.Add([]byte("\"v\xff")) // Makes one of bools.
 	// Each three bytes change one of the section. Few other sections have the right length to be opened.
 	f.Fuzz(func(t *testing.T, changes []byte) {
 		damaged := slices.Clone(section)
