@@ -138,6 +138,15 @@ pub(crate) fn matches(expected: &[String], actual: &[String]) -> bool {
     }
 }
 
+/// Returns a page that publishes good prices, and then bad ones with `options`.
+pub(crate) fn incident(options: &str) -> String {
+    format!(
+        "```csv prices.csv\nid,price\ntea,3\nmilk,1\n```\n\
+         ```console\n$ hollowcast publish ./data/prices prices.csv --type Price --key id\n...\n\
+         $ hollowcast set ./data/prices tea price=0 {options}\n...\n```\n"
+    )
+}
+
 /// The example has its own test.
 #[test]
 fn the_code_for_serde_is_in_the_example() {

@@ -9,10 +9,9 @@
 use std::fs;
 use std::path::PathBuf;
 
-use crate::guide::{Run, follow_checklist, follow_with, matches};
+use crate::guide::{Run, follow_checklist, follow_with, incident, matches};
 use crate::signing::page::{fill_in, prepare_keys};
 use crate::support::Sandbox;
-use crate::undo::incident;
 
 /// The commands that print records.
 const READERS: [&str; 3] = ["hollowcast get ", "hollowcast find ", "hollowcast export "];

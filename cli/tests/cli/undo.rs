@@ -9,7 +9,7 @@ mod writers;
 
 use serde_json::Value;
 
-use crate::guide::{follow_in, page};
+use crate::guide::{follow_in, incident, page};
 use crate::support::{RunResult, Sandbox};
 
 const PLAN: &[&str] = &["--plan", "canary:1h,100%"];
@@ -201,15 +201,6 @@ fn section(path: &str, heading: &str) -> String {
     let text = page(path);
     let (_, rest) = text.split_once(&format!("\n## {heading}")).unwrap();
     rest.split("\n## ").next().unwrap().to_owned()
-}
-
-/// Returns a page that publishes good prices, and then bad ones with `options`.
-pub(crate) fn incident(options: &str) -> String {
-    format!(
-        "```csv prices.csv\nid,price\ntea,3\nmilk,1\n```\n\
-         ```console\n$ hollowcast publish ./data/prices prices.csv --type Price --key id\n...\n\
-         $ hollowcast set ./data/prices tea price=0 {options}\n...\n```\n"
-    )
 }
 
 #[test]
