@@ -205,7 +205,7 @@ fn the_disk_of_a_consumer_is_full() {
         site.release().await?;
         site.recovers("the disk of another consumer is full").await?;
         let error = consumer.tells("failed: ").await?;
-        assert!(error.contains("File too large") && error.contains("free space"), "{error}");
+        assert!(error.contains("File too large") && error.contains("free some space"), "{error}");
         consumer.limit_files(None)?;
         let freed = Instant::now();
         consumer.tells("version 2").await?;
