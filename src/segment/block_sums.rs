@@ -46,6 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[cfg_attr(miri, ignore = "it has no unsafe code, and is far too slow in Miri")]
     fn each_flipped_bit_is_found_in_its_own_block_only() {
         // Full words make every addition carry, and the last block is short.
         for filler in [0, u64::MAX, 0x8000_0000_8000_0000] {
