@@ -16,7 +16,7 @@ export HOLLOWCAST_ADDON=${HOLLOWCAST_ADDON:-$built/libhollowcast_node.so}
 try_server() {
     scripts/servers.sh frameworks
     ln -sf "${HOLLOWCAST_EXTENSION:-$built/libhollowcast_python.so}" bindings/python/hollowcast/_native.abi3.so
-    PATH=$tools/frameworks/bin:$PATH PYTHONPATH=$root/bindings/python:$tools/frameworks \
+    PATH=$tools/frameworks/bin:$PATH PYTHONPATH=$root/bindings/python:$tools/frameworks PYTHONDONTWRITEBYTECODE=1 \
         python3 "$here/trial.py" "${ONLY:-$1}"
 }
 
