@@ -181,6 +181,7 @@ fn further_columns_are_inferred_on_request() {
 
 /// The first bridge wrote its schema as text, with identifiers of its own.
 #[test]
+#[cfg_attr(not(feature = "schema-compiler"), ignore = "needs capnp")]
 fn a_dataset_of_the_first_bridge_is_continued() {
     let imports = ["key", "name", "references", "set", "map", "logical"]
         .map(|name| format!("using import \"/hollowcast.capnp\".{name};\n"));

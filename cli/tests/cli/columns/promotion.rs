@@ -32,6 +32,7 @@ fn small_numbers_and_enums_fit_and_an_added_number_is_nullable() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "schema-compiler"), ignore = "needs capnp")]
 fn an_added_field_of_a_schema_file_keeps_its_layout() {
     let (staging, production) = (Sandbox::new(), dataset("1.csv", "id\n1\n", &[]));
     let schema = r#"@0xd2f4a1c35b7e9081; using import "/hollowcast.capnp".key;
