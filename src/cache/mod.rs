@@ -71,7 +71,7 @@ pub(crate) use derived::{packing_recipe, unpacking_recipe};
 pub use directory::StateDirectory;
 pub use error::CacheError;
 pub(crate) use limit::{BLOCK, Charge};
-pub(crate) use open_files::{ExpectedFiles, FilePressure, is_at_process_limit};
+pub(crate) use open_files::{ExpectedFiles, FilePressure, is_at_process_limit, place_for_compaction};
 pub(crate) use options::size as parse_size;
 pub use options::{StateDirectoryOptions, StateSetting};
 pub(crate) use precedence::StateSources;

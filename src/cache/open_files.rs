@@ -9,14 +9,15 @@ use std::io;
 use std::os::fd::AsRawFd;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{LazyLock, Once};
+use std::sync::{Arc, LazyLock, Once, Weak};
 
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::CacheError;
 use crate::segment::MappedFile;
-use crate::workers;
+use crate::workers::{self, OfProcess};
 
 /// Highest limit that is requested. Child processes inherit the limit, and some of them iterate over all possible files. macOS allows no more than
 /// 10,240.
@@ -25,6 +26,8 @@ const MAX_FILES: u64 = if cfg!(target_vendor = "apple") { 10_240 } else { 1 << 2
 const FILES_RESERVE_SHARE: u64 = 16;
 /// Sections leave one in this many mappings to the rest of the process.
 const MAPPINGS_RESERVE_SHARE: u64 = 8;
+/// One compaction may run for this many files or mappings of the limit.
+const FILES_PER_COMPACTION: u64 = 128;
 
 /// `vm.max_map_count`. Only Linux has that limit.
 static MAX_MAPPINGS: LazyLock<u64> = LazyLock::new(|| {
@@ -87,6 +90,24 @@ impl FilePressure {
     pub(crate) fn of_process() -> Self {
         Usage::of_process().pressure()
     }
+}
+
+/// Waits until one more compaction may run in this process.
+///
+/// The stages of all compactions queue for the same thread. Without a limit, hundreds of datasets would open their new
+/// files before the first one closes its old ones.
+pub(crate) async fn place_for_compaction() -> OwnedSemaphorePermit {
+    static PLACES: OfProcess<Semaphore> = OfProcess::new();
+    let places = {
+        let mut list = PLACES.list();
+        list.iter().find_map(Weak::upgrade).unwrap_or_else(|| {
+            let count = limit().min(*MAX_MAPPINGS).min(MAX_FILES) / FILES_PER_COMPACTION;
+            let places = Arc::new(Semaphore::new(workers::count().max(count as usize)));
+            list.push(Arc::downgrade(&places));
+            places
+        })
+    };
+    places.acquire_owned().await.expect("nothing closes the semaphore")
 }
 
 /// The files that a running load will open. They count as open, so that loads that begin together see each other.

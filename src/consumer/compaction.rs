@@ -11,7 +11,7 @@ use super::follower::with_room;
 use super::listener::Compacted;
 use super::packing::{Packer, Release};
 use super::{Consumer, Shared};
-use crate::cache::{FilePressure, SegmentStore, is_at_process_limit};
+use crate::cache::{FilePressure, SegmentStore, is_at_process_limit, place_for_compaction};
 use crate::error::Result;
 use crate::loader::{DueTables, VersionLoader, catch_panic};
 use crate::state::internals::StateInternals;
@@ -142,6 +142,7 @@ impl Shared {
 
     /// Compacts once. Returns `None` if no table was written, or if the consumer moved to an unrelated state meanwhile.
     async fn compact(&self, due: DueTables) -> Result<Option<Compacted>> {
+        let place = place_for_compaction().await;
         let started = self.environment.clock.monotonic();
         let Compactor { loader, indexer, packer, .. } = &self.compactor;
         let state = self.state.load_full();
@@ -159,6 +160,8 @@ impl Shared {
         // Refreshes that happened meanwhile are applied in two steps, so that new refreshes wait only for the second, short one.
         let state = self.state.load_full();
         let draft = workers::run_in_background(move || draft.caught_up(state)).await?;
+        // A refresh may hold the follower while its store hangs, which must not stop other datasets.
+        drop(place);
         let mut follower = self.follower.lock().await;
         let Some(state) = follower.loaded().map(|loaded| Arc::clone(&loaded.state)) else { return Ok(None) };
         let finished = workers::run(move || draft.caught_up(state).map(Draft::finish));
