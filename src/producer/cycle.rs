@@ -210,7 +210,7 @@ impl Producer {
     pub(super) fn begin_populate(&mut self, kind: CycleKind, baseline: Baseline) -> CycleWriter {
         self.tracker.reach(CycleStep::Restored { parent: self.newest.state.version() });
         self.loader.progress().stage(Stage { name: "collecting records", unit: Unit::Records, total: None });
-        CycleWriter::new(kind, &self.settings.schema, baseline, self.settings.spool(&self.loader))
+        CycleWriter::new(kind, &self.settings, baseline, self.settings.spool(&self.loader))
     }
 
     /// Runs the stages after the records are stated. A rollback names the content that it restores.

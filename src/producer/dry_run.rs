@@ -74,7 +74,7 @@ impl Standby {
             let newest = newest::read(settings, loader, loaded.as_ref(), log.tail()).await?;
             settings.rules.update(kind, log.tail(), &newest).await?;
             let baseline = newest.baseline(kind, &settings.schema, options)?;
-            Ok((newest, CycleWriter::new(kind, &settings.schema, baseline, settings.spool(loader))))
+            Ok((newest, CycleWriter::new(kind, settings, baseline, settings.spool(loader))))
         }
         .boxed()
     }

@@ -41,13 +41,15 @@ pub(super) struct Baseline {
     pub(super) lacking: FieldsByType,
     /// Those of them that maps lack, which may leave out their nulls.
     pub(super) sparse: FieldsByType,
+    /// The fields that stay unfilled whatever the cycle states. Empty unless the cycle is incremental.
+    pub(super) still_unfilled: FieldsByType,
     /// Set in a rollback.
     pub(super) restored: Option<Restored>,
 }
 
 impl Baseline {
     fn new(parent: Arc<State>, break_reason: Option<String>) -> Self {
-        let (lacking, sparse) = Default::default();
+        let (lacking, sparse, still_unfilled) = Default::default();
         Self {
             parent,
             break_reason,
@@ -55,6 +57,7 @@ impl Baseline {
             stated: Vec::new(),
             lacking,
             sparse,
+            still_unfilled,
             restored: None,
         }
     }
@@ -133,7 +136,10 @@ impl Newest {
         let published = self.state.schema();
         match kind {
             CycleKind::Full => baseline.find_relabelled(published)?,
-            CycleKind::Incremental => baseline.keep_checked_labels(published, published),
+            CycleKind::Incremental => {
+                baseline.keep_checked_labels(published, published);
+                baseline.still_unfilled = self.unfilled();
+            }
             CycleKind::Rollback(_) => baseline.keep_checked_labels(schema, published),
         }
         Ok(baseline)

@@ -127,7 +127,7 @@ impl StandbyChecks for Standby {
         self.refuse_omitted(&newest, &old.state).await?;
         let (options, baseline) = restoring(&old, &newest, options)?;
         self.settings.rules.update(kind, self.log.tail(), &newest).await?;
-        let writer = CycleWriter::new(kind, &self.settings.schema, baseline, self.settings.spool(&loader));
+        let writer = CycleWriter::new(kind, &self.settings, baseline, self.settings.spool(&loader));
         let writer = workers::run(move || copy(&old.state, writer)).await?;
         self.complete_dry_run(newest, options, writer).await
     }

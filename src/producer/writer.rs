@@ -6,6 +6,7 @@ pub(crate) mod derived;
 mod lacking;
 #[cfg(feature = "serde")]
 mod serialized;
+mod written_defaults;
 
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,15 +15,18 @@ use capnp::introspect::Introspect;
 use capnp::message::{Builder, ScratchSpaceHeapAllocator};
 use capnp::traits::Owned;
 
+use super::builder::Settings;
 use super::newest::Baseline;
 use super::staged_records::{StageError, StagedRecords};
 use super::{CycleKind, ProducerError};
 use crate::cache::Spool;
 use crate::error::Result;
+use crate::schema::stored_fields::filled_fields_of;
 use crate::schema::{Labels, Schema, StructIndex, TypeIndex, node_id_of};
 use crate::state::{Key, NaturalKey, RowId, State, Table, check_key, natural_key_bytes};
-use crate::unfilled::Stated;
+use crate::unfilled::{FieldsByType, Stated};
 use crate::wire::{CopyError, CopyPlans, key_text};
+use written_defaults::WrittenDefaults;
 
 /// Size of the first segment of a new record, which is on the stack. Larger records get more segments.
 const FIRST_SEGMENT_WORDS: usize = 128;
@@ -172,6 +176,10 @@ pub(super) struct CycleWriter {
     /// For each type, the fields that the program's own structs lack.
     #[cfg(feature = "serde")]
     lacking: Vec<lacking::Lacking>,
+    /// For each type, the defaults that would read as null.
+    defaults: Vec<WrittenDefaults>,
+    /// See [`Caveats::given`](super::gate::Caveats::given).
+    given: FieldsByType,
     /// Whether a record was refused. The cycle fails then, even if the closure ignores the error.
     has_failed: AtomicBool,
     pub(super) kind: CycleKind,
@@ -188,9 +196,11 @@ thread_local! {
 }
 
 impl CycleWriter {
-    /// `own` is the schema of the producer. The dataset may have more types.
-    pub(super) fn new(kind: CycleKind, own: &Schema, baseline: Baseline, spool: Spool) -> Self {
-        let (schema, tables) = (baseline.parent.schema(), baseline.parent.tables());
+    pub(super) fn new(kind: CycleKind, settings: &Settings, baseline: Baseline, spool: Spool) -> Self {
+        // The dataset may have more types than the producer's own schema.
+        let (own, schema, tables) = (&settings.schema, baseline.parent.schema(), baseline.parent.tables());
+        let defaults =
+            tables.iter().map(|table| WrittenDefaults::new(schema, table.name(), &baseline.still_unfilled));
         let generated = own.types().iter().filter_map(|record_type| {
             Some((own.structure(record_type.structure).id, schema.find_type(&record_type.name)?))
         });
@@ -209,6 +219,8 @@ impl CycleWriter {
             has_records: tables.iter().map(|_| AtomicBool::new(false)).collect(),
             #[cfg(feature = "serde")]
             lacking: tables.iter().map(|_| lacking::Lacking::default()).collect(),
+            defaults: defaults.collect(),
+            given: settings.caveats.given.clone(),
             has_failed: AtomicBool::new(false),
             baseline,
             kind,
@@ -219,6 +231,7 @@ impl CycleWriter {
     pub(super) fn finish(mut self) -> Result<(Baseline, StagedRecords), ProducerError> {
         #[cfg(feature = "serde")]
         self.list_lacking_fields();
+        self.refuse_written_defaults()?;
         for (index, is_unknown) in self.is_unknown.into_iter().enumerate() {
             if is_unknown.into_inner() {
                 self.records.carry_over(index);
@@ -244,6 +257,18 @@ impl CycleWriter {
             true => Err(ProducerError::RefusedRecord),
             false => Ok((self.baseline, self.records)),
         }
+    }
+
+    /// A builder of Cap'n Proto does not show whether a field was set, so its records pass.
+    fn refuse_written_defaults(&self) -> Result<(), ProducerError> {
+        let Baseline { parent, lacking, .. } = &self.baseline;
+        self.defaults.iter().zip(parent.tables()).try_for_each(|(defaults, table)| {
+            let name = table.name();
+            defaults.refuse(name, |field| match lacking.get(name) {
+                Some(_) => filled_fields_of(parent.schema(), lacking, name).contains(field),
+                None => self.given.contains(name, field),
+            })
+        })
     }
 
     pub(super) fn type_index(&self, name: &str) -> Result<TypeIndex> {
@@ -282,10 +307,10 @@ impl CycleWriter {
             let put = copy(schema.record_type(index).structure, message)
                 .map_err(StageError::from)
                 .and_then(|()| self.records.put(index.0 as usize, table, message, key));
-            put.map_err(|error| {
-                let key = key_text(table.keys().kinds(), key);
-                self.refuse(ProducerError::stage(table.name(), &key, error))
-            })
+            let key = || key_text(table.keys().kinds(), key);
+            put.map_err(|error| self.refuse(ProducerError::stage(table.name(), &key(), error)))?;
+            self.defaults[index.0 as usize].note(schema, index, message, key);
+            Ok(())
         })
     }
 

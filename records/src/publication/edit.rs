@@ -2,6 +2,7 @@
 
 use hollowcast::advice::{Advice, Message};
 use hollowcast::internal::producer::Caveats;
+use hollowcast::internal::unfilled::{FieldsByType, fields_among};
 use hollowcast::schema::{FieldKind, FieldPath, Logical, Schema, Type, TypeIndex};
 use hollowcast::state::{Row, Table};
 use hollowcast::tools::json::JsonPrinter;
@@ -67,7 +68,19 @@ impl<'s> Edit<'s> {
         }
         let (mut input, line) = (TypeInput::new(type_name), record.to_string());
         input.sources.push(Source::spooled("command line", &mut line.as_bytes(), Some(Format::JsonLines))?);
-        Ok(changes(input))
+        let caveats = Caveats { given: self.given(&paths), ..Caveats::default() };
+        Ok(Records { caveats, ..changes(input) })
+    }
+
+    /// Returns the stored fields at `paths`. A value for a whole group may leave out some of its fields.
+    fn given(&self, paths: &[FieldPath]) -> FieldsByType {
+        let (structure, type_name) = (self.schema.record_type(self.index).structure, self.table.name());
+        let fields = paths.iter().map(|path| self.schema.holder(structure, path).1);
+        let fields: Vec<_> = fields.filter(|field| field.value_type().is_some()).collect();
+        FieldsByType::of_type(
+            type_name,
+            fields_among(self.schema, type_name, &fields).into_iter().map(|it| it.name),
+        )
     }
 
     /// Returns the bytes of a key, and its record.

@@ -202,6 +202,7 @@ impl LossCheck<'_> {
         }
         let mut fields = differences.lacking(|missing| !missing.is_nested);
         fields.extend(narrow);
+        caveats.given.merge(FieldsByType::of_type(&input.name, &differences.given() - &fields));
         let is_merge = self.options.content == Content::Merges;
         let (mut accepted, allowed) = (listed, self.options.allowed_missing());
         if !is_merge && !allowed.any_lacking {

@@ -81,6 +81,11 @@ impl Differences {
             self.missing.iter().filter(|missing| chosen(missing)).flat_map(|missing| &missing.fields);
         fields.filter(|field| !self.present.contains(*field)).cloned().collect()
     }
+
+    /// Returns the stored fields that a column has, unless some objects leave them out and so get a zero.
+    pub(super) fn given(&self) -> BTreeSet<String> {
+        &self.present - &self.zeroed.iter().flat_map(|zeroed| zeroed.fields.clone()).collect()
+    }
 }
 
 /// Returns the top-level fields of a type, each with the names of the stored fields that it consists of.

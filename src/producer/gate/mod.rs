@@ -53,6 +53,8 @@ pub struct Caveats {
     pub uncertain_types: Vec<String>,
     /// The lacking fields that may just have no values at present, because the source leaves out its nulls.
     pub sparse: FieldsByType,
+    /// The fields for which each changed record has a value from its source.
+    pub given: FieldsByType,
     /// The fields whose loss a person has accepted elsewhere.
     pub accepted: FieldsByType,
     /// The new columns that a person wants published. `None` if a person has declared all fields.

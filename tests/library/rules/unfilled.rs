@@ -41,6 +41,26 @@ async fn an_indexed_field_is_unfilled_after_a_rollback_and_a_restart_without_the
     assert!(offline.read().tags().is_empty());
 }
 
+#[cfg(feature = "serde")]
+#[tokio::test]
+async fn changes_after_a_rollback_cannot_write_a_zero_that_would_read_as_null_semantics_38() {
+    use serde_json::json;
+
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
+    let city = [("id", DeclaredType::UInt32), ("name", DeclaredType::Text), ("people", DeclaredType::UInt32)];
+    producer.set_schema(schema(vec![("City", &["id"], fields(&city))]));
+    published(producer.cycle(|writer| add(writer, &[(2, "Rome")])).await);
+    published(producer.rollback(Version(1)).await);
+
+    let mut upsert =
+        async |city| producer.incremental(|writer| writer.upsert_serialized("City", &city)).await;
+    let refusal = upsert(json!({"id": 3, "name": "Troy", "people": 0})).await.unwrap_err().to_string();
+    assert!(refusal.contains("the record 3 sets people to 0, which would read as null"), "{refusal}");
+    published(upsert(json!({"id": 3, "name": "Troy"})).await);
+    published(upsert(json!({"id": 4, "name": "Bern", "people": 5})).await);
+}
+
 #[tokio::test]
 async fn generated_code_names_its_fields_semantics_38() {
     let fixture = Fixture::new();

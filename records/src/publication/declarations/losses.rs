@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use hollowcast::internal::unfilled::StoredField;
+use hollowcast::internal::unfilled::{FieldsByType, StoredField, filled_fields};
 use hollowcast::schema::{Schema, Type};
 
 use super::Declarations;
@@ -13,8 +13,11 @@ impl Declarations {
     /// Tells `records` which types their producer knows, and which fields it does not write.
     pub(in crate::publication) fn describe(&self, records: &mut Records) {
         for input in records.types.iter_mut().filter(|input| !input.sources.is_empty()) {
-            input.lacking =
-                Some(Lacking { fields: self.unwritten(&records.schema, &input.name), ..Lacking::default() });
+            let fields = self.unwritten(&records.schema, &input.name);
+            let mut written =
+                filled_fields(&records.schema, &FieldsByType::of_type(&input.name, fields.clone()));
+            records.caveats.given.0.extend(written.0.remove_entry(&input.name));
+            input.lacking = Some(Lacking { fields, ..Lacking::default() });
         }
         records.caveats.declared_types =
             Some(self.wanted.tables.iter().map(|table| table.name.clone()).collect());
