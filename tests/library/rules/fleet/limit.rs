@@ -98,7 +98,8 @@ async fn old_versions_make_room_within_the_limit_semantics_24() {
     let world = World::new().await;
     let consumer = start(limited(&world)).await;
     for expected in 2..8 {
-        publish(&world, 40).await;
+        // Two such versions fit, but not three.
+        publish(&world, 70).await;
         assert_eq!(consumer.refresh().await.unwrap().to.0, expected);
         assert!(disk_usage(world.folder.path()) <= LIMIT);
     }
