@@ -135,7 +135,10 @@ impl Chain {
         }
         let version = Version(self.versions[place].number);
         let decided = operator.pin(ring, version, "because").await.expect("the ring is pinned");
-        assert_eq!(decided.is_new, at != Some(place) || hold != Some(HoldReason::Pinned));
+        // Even a repeated pin of everyone takes along a ring that has no pin of its own.
+        let is_loose = |canary: &Target| canary.hold != Some(HoldReason::Pinned);
+        let gathers = ring.is_empty() && self.targets.canary.as_ref().is_some_and(is_loose);
+        assert_eq!(decided.is_new, gathers || at != Some(place) || hold != Some(HoldReason::Pinned));
         if decided.is_new {
             self.targets.set(
                 ring,
