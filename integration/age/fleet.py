@@ -71,6 +71,8 @@ class Site:
             "AWS_ACCESS_KEY_ID": role,
             "AWS_SECRET_ACCESS_KEY": "unchecked",
             "AWS_REGION": "us-east-1",
+            # glibc keeps freed memory in an arena for each thread, and a busy machine makes it open more of them.
+            "MALLOC_ARENA_MAX": "1",
             "HOLLOWCAST_PROGRAM": str(self.program),
             "HOLLOWCAST_STATE_DIR": str(self.folder / "state" / role),
         }
