@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::state::{IndexDefinition, IndexKind, IndexValue};
 
 use super::choices::Choices;
 use super::kind::{Growth, Kind, PART};
-use super::shape::TypeShape;
+use super::shape::{FieldShape, TypeShape};
 use super::value::Value;
 
 /// The floats of the test in the order of an index. A key has the place of a float.
@@ -21,11 +22,14 @@ pub(crate) struct Column {
     /// Place of the field in `Part`, if the path leads into it.
     member: Option<usize>,
     kind: Kind,
+    /// The stored value that reads as null, if the version does not fill the field.
+    null: Option<Value>,
 }
 
 impl Column {
     /// All columns of a type in a schema of this growth.
-    fn all(shape: &TypeShape, growth: Growth) -> Vec<Self> {
+    fn all(shape: &TypeShape, growth: Growth, unfilled: &FieldsByType) -> Vec<Self> {
+        let is_unfilled = |holder: &str, name: &str| unfilled.names().contains(&*format!("{holder}.{name}"));
         let key = shape.key.fields().iter().map(|(name, kind)| (*name, kind));
         let fields = key.chain(shape.fields.iter().map(|field| (field.name.as_str(), &field.kind)));
         let mut columns = Vec::new();
@@ -34,21 +38,29 @@ impl Column {
                 kind = inner;
             }
             if !matches!(kind, Kind::Part) {
-                columns.push(Self { path: name.to_owned(), field, member: None, kind: kind.clone() });
+                let own = shape.fields.iter().find(|own| own.name == name && is_unfilled(&shape.name, name));
+                let null = own.map(FieldShape::absent);
+                columns.push(Self { path: name.to_owned(), field, member: None, kind: kind.clone(), null });
                 continue;
             }
             for (at, (member, kind, _)) in
                 PART.into_iter().filter(|(_, _, since)| *since <= growth).enumerate()
             {
-                columns.push(Self { path: format!("{name}.{member}"), field, member: Some(at), kind });
+                let null = is_unfilled("Part", member).then(|| kind.zero());
+                columns.push(Self { path: format!("{name}.{member}"), field, member: Some(at), kind, null });
             }
         }
         columns
     }
 
     /// The columns of an index, if the type has them all.
-    pub(crate) fn of(index: &IndexDefinition, shape: &TypeShape, growth: Growth) -> Option<Vec<Self>> {
-        let all = Self::all(shape, growth);
+    pub(crate) fn of(
+        index: &IndexDefinition,
+        shape: &TypeShape,
+        growth: Growth,
+        unfilled: &FieldsByType,
+    ) -> Option<Vec<Self>> {
+        let all = Self::all(shape, growth, unfilled);
         let find = |path: &String| all.iter().find(|column| column.path == *path).cloned();
         index.fields.iter().map(find).collect()
     }
@@ -60,10 +72,11 @@ impl Column {
 
     /// The value of this column in a field that is no list.
     fn read(&self, field: &Value) -> Value {
-        ordered(match (field, self.member) {
+        let stored = match (field, self.member) {
             (Value::Struct(members), Some(at)) => members.get(at).cloned().unwrap_or(self.kind.zero()),
             _ => field.clone(),
-        })
+        };
+        if self.null.as_ref() == Some(&stored) { Value::Null } else { ordered(stored) }
     }
 }
 
@@ -74,7 +87,7 @@ pub(crate) fn any_index(
     growth: Growth,
     choices: &mut Choices,
 ) -> IndexDefinition {
-    let columns = Column::all(shape, growth);
+    let columns = Column::all(shape, growth, &FieldsByType::default());
     let fields = (0..=choices.below(3)).map(|_| choices.pick(&columns).path.clone()).collect();
     IndexDefinition { name: kind.to_string(), kind, type_name: shape.name.clone(), fields }
 }

@@ -89,10 +89,11 @@ impl Searcher {
     }
 
     fn check(&mut self, state: &State, context: &Context<'_>) {
-        let form = context.versions[state.version().0 as usize - 1].form;
-        let shape = &context.editions.edition(form).shape;
+        let KnownVersion { form, unfilled, .. } = &context.versions[state.version().0 as usize - 1];
+        let shape = &context.editions.edition(*form).shape;
         for index in &self.indexes {
-            let columns = Column::of(index, &shape.types[shape.find(&index.type_name)], form.growth).unwrap();
+            let columns =
+                Column::of(index, &shape.types[shape.find(&index.type_name)], form.growth, unfilled).unwrap();
             Answers::scan(state, state.index(&index.name).unwrap(), columns).check(&mut self.choices);
         }
     }
@@ -103,7 +104,7 @@ fn fits(index: &IndexDefinition, context: &Context<'_>, version: &KnownVersion) 
     let types = context.editions.edition(version.form).shape.types.iter().zip(&version.content.0);
     let found = types.zip(&version.growths).find(|((shape, _), _)| shape.name == index.type_name);
     let Some(((shape, records), &Some(growth))) = found else { return false };
-    let Some(columns) = Column::of(index, shape, growth) else { return false };
+    let Some(columns) = Column::of(index, shape, growth, &version.unfilled) else { return false };
     let mut keys =
         records.values().flat_map(|record| keys(&columns, &Vec::from_iter(&shape.padded(record, growth))));
     let mut seen = BTreeSet::new();
