@@ -10,7 +10,7 @@ use hollowcast::state::{Row, Table};
 use super::choices::Choices;
 use super::content::{Content, KnownVersion};
 use super::encoding::Encoder;
-use super::kind::Growth;
+use super::kind::{Growth, PART};
 use super::record::{KeyShape, Record};
 use super::shape::{DatasetShape, TypeShape};
 use super::value::Value;
@@ -198,7 +198,25 @@ impl<'s> RecordReader<'s> {
             if *value == Value::Null && self.unfilled.contains(name, &format!("{name}.{}", field.name)) {
                 *value = field.absent();
             }
+            self.restore_zeros(value);
         }
         self.shape.trimmed(values)
+    }
+
+    /// Gives the unfilled members of each `Part` in `value` the zeros that they store.
+    fn restore_zeros(&self, value: &mut Value) {
+        match value {
+            Value::List(elements) => elements.iter_mut().for_each(|element| self.restore_zeros(element)),
+            Value::Struct(members) => {
+                for (member, (name, kind, _)) in members.iter_mut().zip(PART) {
+                    if *member == Value::Null
+                        && self.unfilled.contains(&self.shape.name, &format!("Part.{name}"))
+                    {
+                        *member = kind.zero();
+                    }
+                }
+            }
+            _ => {}
+        }
     }
 }
