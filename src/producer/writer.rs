@@ -21,12 +21,11 @@ use super::staged_records::{StageError, StagedRecords};
 use super::{CycleKind, ProducerError};
 use crate::cache::Spool;
 use crate::error::Result;
-use crate::schema::stored_fields::filled_fields_of;
 use crate::schema::{Labels, Schema, StructIndex, TypeIndex, node_id_of};
 use crate::state::{Key, NaturalKey, RowId, State, Table, check_key, natural_key_bytes};
 use crate::unfilled::{FieldsByType, Stated};
 use crate::wire::{CopyError, CopyPlans, key_text};
-use written_defaults::WrittenDefaults;
+use written_defaults::{Watched, WrittenDefaults};
 
 /// Size of the first segment of a new record, which is on the stack. Larger records get more segments.
 const FIRST_SEGMENT_WORDS: usize = 128;
@@ -231,7 +230,6 @@ impl CycleWriter {
     pub(super) fn finish(mut self) -> Result<(Baseline, StagedRecords), ProducerError> {
         #[cfg(feature = "serde")]
         self.list_lacking_fields();
-        self.refuse_written_defaults()?;
         for (index, is_unknown) in self.is_unknown.into_iter().enumerate() {
             if is_unknown.into_inner() {
                 self.records.carry_over(index);
@@ -259,25 +257,18 @@ impl CycleWriter {
         }
     }
 
-    /// A builder of Cap'n Proto does not show whether a field was set, so its records pass.
-    fn refuse_written_defaults(&self) -> Result<(), ProducerError> {
-        let Baseline { parent, lacking, .. } = &self.baseline;
-        self.defaults.iter().zip(parent.tables()).try_for_each(|(defaults, table)| {
-            let name = table.name();
-            defaults.refuse(name, |field| match lacking.get(name) {
-                Some(_) => filled_fields_of(parent.schema(), lacking, name).contains(field),
-                None => self.given.contains(name, field),
-            })
-        })
-    }
-
     pub(super) fn type_index(&self, name: &str) -> Result<TypeIndex> {
         let unknown = || self.refuse(ProducerError::UnknownType { type_name: name.to_owned() });
         self.baseline.parent.schema().find_type(name).ok_or_else(unknown)
     }
 
     pub(super) fn put_words(&self, index: TypeIndex, words: &[u64]) -> Result<()> {
-        self.put_copy(index, |structure, message| self.plans.copy_words(structure, words, message))
+        self.put_given(index, words, |field| self.given.contains(self.table(index).name(), &field.name))
+    }
+
+    /// Takes a record of which the caller knows whether an unfilled field `is_given`.
+    fn put_given(&self, index: TypeIndex, words: &[u64], is_given: impl Fn(&Watched) -> bool) -> Result<()> {
+        self.put_copy(index, |structure, message| self.plans.copy_words(structure, words, message), is_given)
     }
 
     fn put<T: Owned + Introspect>(&self, fill: impl FnOnce(<T as Owned>::Builder<'_>)) -> Result<()> {
@@ -286,7 +277,12 @@ impl CycleWriter {
         let allocator = ScratchSpaceHeapAllocator::new(bytemuck::cast_slice_mut(&mut first));
         let mut builder = Builder::new(allocator.second_segment_words(2 * FIRST_SEGMENT_WORDS as u32));
         fill(builder.init_root::<<T as Owned>::Builder<'_>>());
-        self.put_copy(index, |structure, message| self.plans.copy_builder(structure, &builder, message))
+        // A builder does not show whether a field was set.
+        self.put_copy(
+            index,
+            |structure, message| self.plans.copy_builder(structure, &builder, message),
+            |_| false,
+        )
     }
 
     /// Takes the record whose canonical message `copy` appends to a buffer.
@@ -294,6 +290,7 @@ impl CycleWriter {
         &self,
         index: TypeIndex,
         copy: impl FnOnce(StructIndex, &mut Vec<u64>) -> Result<(), CopyError>,
+        is_given: impl Fn(&Watched) -> bool,
     ) -> Result<()> {
         let (schema, table) = (self.baseline.parent.schema(), self.table(index));
         // A store for each record would make the threads contend for the flag.
@@ -309,8 +306,10 @@ impl CycleWriter {
                 .and_then(|()| self.records.put(index.0 as usize, table, message, key));
             let key = || key_text(table.keys().kinds(), key);
             put.map_err(|error| self.refuse(ProducerError::stage(table.name(), &key(), error)))?;
-            self.defaults[index.0 as usize].note(schema, index, message, key);
-            Ok(())
+            match self.defaults[index.0 as usize].find(schema, index, message, is_given) {
+                Some(field) => Err(self.refuse(ProducerError::record(table.name(), field.refusal(&key())))),
+                None => Ok(()),
+            }
         })
     }
 

@@ -131,6 +131,30 @@ async fn a_renamed_field_does_not_become_zero() -> Result<()> {
 }
 
 #[tokio::test]
+async fn only_a_struct_that_has_an_unfilled_field_cannot_write_its_zero() -> Result<()> {
+    #[derive(Record)]
+    #[hollowcast(name = "Item")]
+    struct Bare {
+        #[hollowcast(key)]
+        id: u32,
+    }
+    let fixture = Fixture::new();
+    fixture.publish().all(&items([5_u8])).await?;
+    let mut producer = fixture.producer().allow_missing("value").start().await?;
+    producer.declare::<Bare>()?;
+    assert_delta(producer.cycle(|writer| writer.add_record(&Bare { id: 1 })).await);
+
+    let zero = producer.incremental(|writer| writer.upsert_record(&Item { id: 2, value: 0_u8 })).await;
+    assert_refused(zero, &["the record 2 sets value to 0, which would read as null"]);
+    let mixed = producer.incremental(|writer| {
+        writer.upsert_record(&Item { id: 2, value: 7_u8 })?;
+        writer.upsert_record(&Bare { id: 3 })
+    });
+    assert_delta(mixed.await);
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_alias_is_read_after_a_rename_is_undone() -> Result<()> {
     #[derive(Record)]
     struct Renamed {

@@ -16,6 +16,8 @@ pub(super) struct Differences {
     pub(super) zeroed: Vec<Zeroed>,
     /// The stored fields that some column has. Two columns may share a struct.
     present: BTreeSet<String>,
+    /// The stored fields that some objects leave out.
+    partial: BTreeSet<String>,
 }
 
 /// A field, a group or a whole union that no record has.
@@ -82,9 +84,9 @@ impl Differences {
         fields.filter(|field| !self.present.contains(*field)).cloned().collect()
     }
 
-    /// Returns the stored fields that a column has, unless some objects leave them out and so get a zero.
+    /// Returns the stored fields that a column has, unless some objects leave them out and so get a default.
     pub(super) fn given(&self) -> BTreeSet<String> {
-        &self.present - &self.zeroed.iter().flat_map(|zeroed| zeroed.fields.clone()).collect()
+        &self.present - &self.partial
     }
 }
 
@@ -136,6 +138,9 @@ impl Search<'_> {
             let (name, names) = (field.shown_name(), StoredField::names_in(schema, owner, &groups, field));
             let shape = members.remove(name);
             let given = share(shape, object);
+            if given.is_some_and(|it| it.count < it.all) {
+                self.found.partial.extend(names.iter().cloned());
+            }
             if let Some(value) = zero_value(field).filter(|_| given.is_none_or(|it| it.count < it.all)) {
                 let (column, is_nested) = (format!("{prefix}{name}"), !prefix.is_empty());
                 self.found.zeroed.push(Zeroed {

@@ -84,7 +84,10 @@ impl CycleWriter {
         let mut out = BUILDER.take();
         let written = binding.plan.target(&mut out).and_then(|to| record.write(to, &mut out));
         written.map_err(|error| self.refuse(ProducerError::record(T::DESCRIPTION.name, *error)))?;
-        self.put_words(TypeIndex(binding.table as u32), out.words())?;
+        self.put_given(TypeIndex(binding.table as u32), out.words(), |field| {
+            let derived = self.lacking[binding.table].derived.lock().expect("no thread panics");
+            !derived[&std::ptr::from_ref::<Plan>(&binding.plan).addr()].contains(&field.name)
+        })?;
         BUILDER.set(out);
         Ok(())
     }

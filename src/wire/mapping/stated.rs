@@ -34,6 +34,11 @@ impl StatedFields {
         raise(&self.0[index.0 as usize].fields[position]);
     }
 
+    /// Tells whether a record has stated the field at `position` in the struct or group at `holder`.
+    pub(crate) fn has(&self, (holder, position): (usize, usize)) -> bool {
+        self.0[holder].fields[position].load(Ordering::Relaxed)
+    }
+
     /// Returns the fields that no record has stated: those that Rust structs lack, and those that only maps lack.
     ///
     /// A value has only one member of a union, so these never count.

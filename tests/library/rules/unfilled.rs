@@ -59,6 +59,12 @@ async fn changes_after_a_rollback_cannot_write_a_zero_that_would_read_as_null_se
     assert!(refusal.contains("the record 3 sets people to 0, which would read as null"), "{refusal}");
     published(upsert(json!({"id": 3, "name": "Troy"})).await);
     published(upsert(json!({"id": 4, "name": "Bern", "people": 5})).await);
+
+    // Each record answers for itself.
+    let mixed = [json!({"id": 5, "name": "Graz", "people": 7}), json!({"id": 6, "name": "Ur"})];
+    let outcome =
+        producer.incremental(|writer| mixed.iter().try_for_each(|it| writer.upsert_serialized("City", it)));
+    published(outcome.await);
 }
 
 #[tokio::test]

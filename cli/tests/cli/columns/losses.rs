@@ -118,6 +118,17 @@ fn changes_cannot_write_a_zero_that_would_read_as_null() {
     assert_eq!(sandbox.run("get", &["2", "--type=Item"]).json()["price"], 0.0);
 }
 
+#[test]
+fn a_record_that_leaves_out_an_unfilled_field_has_not_written_its_default() {
+    let (sandbox, schema) = (Sandbox::new(), compiled_schema("parts"));
+    let options = ["--type=Part", "--schema", &schema, "--allow-missing"];
+    sandbox.publish("1.csv", "id,size\n1,small\n2,small\n", &options).succeeds();
+    let merge =
+        |content: &str| sandbox.change("--merge", "2.jsonl", &content.replace('\'', "\""), &["--type=Part"]);
+    merge("{'id':1,'size':'small','stock':7}").fails(3, &["2.jsonl:1", "sets stock to"]);
+    merge("{'id':1,'size':'small','stock':3}\n{'id':2,'size':'small','sold':true}").succeeds();
+}
+
 mod busy {
     use super::*;
 
