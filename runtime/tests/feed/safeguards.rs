@@ -29,15 +29,29 @@ async fn a_store_that_denies_access_is_no_refusal() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_large_type_is_emptied_only_if_a_limit_allows_it() {
-    let world = World::new(&prices(0..100, Some(5)));
+async fn a_type_is_emptied_only_if_a_limit_allows_it() {
+    for count in [6, 100] {
+        let world = World::new(&prices(0..count, Some(5)));
+        let feed = world.start_guarded(|_| ());
+        world.published().await;
+        world.write(&prices(0..count, None));
+        assert!(feed.obstacle().await.contains(&format!("all {count} records would be removed")));
+        feed.stop().await;
+        let feed = world.start_guarded(|guards| guards.checks.max_shrink = vec!["100%".parse().unwrap()]);
+        assert_eq!(content(&*world.published().await), (2, Some(2 * count as usize), vec![]));
+        feed.stop().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_small_type_may_lose_most_records_and_a_tiny_one_all() {
+    let world = World::new(&prices(0..99, Some(5)));
     let feed = world.start_guarded(|_| ());
     world.published().await;
-    world.write(&prices(0..100, None));
-    assert!(feed.obstacle().await.contains("all 100 records would be removed"));
-    feed.stop().await;
-    let feed = world.start_guarded(|guards| guards.checks.max_shrink = vec!["100%".parse().unwrap()]);
-    assert_eq!(content(&*world.published().await), (2, Some(200), vec![]));
+    for (removed, left) in [(5..99, 5), (0..5, 0)] {
+        world.write(&prices(removed, None));
+        assert_eq!(content(&*world.published().await).2.len(), left);
+    }
     feed.stop().await;
 }
 

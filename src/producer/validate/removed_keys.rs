@@ -53,7 +53,7 @@ impl Validator for RemovedKeys {
 pub(in crate::producer) enum DefaultLimit {
     Tenth,
     Half,
-    /// Half, also of a type that is emptied. The cycles of a feed always allow empty types.
+    /// Half. The cycles of a feed always allow empty types, so this also protects all but the smallest from emptying.
     OfFeed,
 }
 
@@ -81,10 +81,11 @@ impl RemovalLimit {
     }
 
     /// Limits that name a type prevail over those for all types. Of several, the highest counts.
-    fn allowed(&self, name: &str, records: u64) -> u64 {
+    fn allowed(&self, name: &str, records: u64, is_emptied: bool) -> u64 {
+        let default = if is_emptied { FEW } else { self.default.of(records) };
         let wanted = self.chosen.iter().any(|(of, _)| of.as_deref() == Some(name)).then_some(name);
         let chosen = self.chosen.iter().filter(|(of, _)| of.as_deref() == wanted);
-        chosen.map(|(_, limit)| limit.of(records)).fold(self.default.of(records), u64::max)
+        chosen.map(|(_, limit)| limit.of(records)).fold(default, u64::max)
     }
 }
 
@@ -106,7 +107,7 @@ impl Validator for RemovalLimit {
             let is_checked = |table: &&Table| !table.is_empty() || self.default == DefaultLimit::OfFeed;
             let after = candidate.after().table(name).filter(is_checked)?;
             let removed = removed_keys(candidate, after).unwrap_or(records.saturating_sub(after.len()));
-            let allowed = Some(self.allowed(name, *records)).filter(|allowed| removed > *allowed)?;
+            let allowed = Some(self.allowed(name, *records, after.is_empty())).filter(|it| removed > *it)?;
             let is_half = self.default != DefaultLimit::Tenth && allowed == records / 2;
             let facts = match (after.is_empty(), is_half) {
                 (true, _) => format!("all {records} records would be removed"),
