@@ -31,6 +31,12 @@ fn wrong_paths_and_damaged_documents_are_refused() {
         ("{'items':{'a':{},'version':3}}", "an object for each record"),
         ("{'items':[{'id':1}],'next':'x", "the end of the file"),
         ("{'items':[{'id':1} {'id':2}]}", "1.json:1:20"),
+        // With only brackets and quotes matched, the member `next` would seem to contain the second page.
+        (
+            "{'items':[{'id':1}],'next':{'n':1,\n{'items':[{'id':2}]}}}",
+            "1.json:2:1: expected a member's name",
+        ),
+        ("{'meta':[1},'items':[{'id':1}]}", "1.json:1:11"),
         ("{'items':{\n 'a': {'n':x}}}", "1.json:2:12"),
     ] {
         json(content, &["--records=items"]).1.fails(3, &[part]);

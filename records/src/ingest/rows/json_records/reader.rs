@@ -162,7 +162,7 @@ impl<'a> RecordReader<'a> {
         let is_row = first == Some(b'[') && self.rows.has_names() && !self.keeps_entries;
         let has_columns = is_row || (first == Some(b'{') && !self.keeps_entries);
         if self.is_omitted(has_columns) {
-            return self.walker.scanner.pass_value(None);
+            return self.walker.scanner.skip_value();
         }
         self.refuse_odd(first, has_columns || self.keeps_entries)?;
         let (start, copy) = (chunk.bytes.len(), &mut chunk.bytes);

@@ -123,15 +123,19 @@ impl<'a> RowCopier<'a> {
         let member = walker.above.last().map_or_default(|level| scanner.name_in(&level.container));
         let is_header = self.has_names() && HEADER_MEMBERS.iter().any(|name| is_same(name, &member));
         if !is_header || scanner.peek()? != Some(b'[') {
-            return scanner.pass_value(None);
+            return scanner.skip_value();
         }
         let (line, mut texts) = (scanner.line, Vec::new());
         let mut list = scanner.enter()?.expect("the scanner is at an array");
         while scanner.next_in(&mut list)? {
             let (is_kept, mut text) =
                 (scanner.peek()? == Some(b'"') && texts.len() < self.names.len(), Vec::new());
-            scanner.pass_value(is_kept.then_some(&mut text))?;
-            texts.extend(is_kept.then(|| decoded(&text)));
+            if is_kept {
+                scanner.pass_value(Some(&mut text))?;
+                texts.push(decoded(&text));
+            } else {
+                scanner.skip_value()?;
+            }
         }
         if texts.len() != self.names.len() || list.count != texts.len() as u64 {
             return Ok(());

@@ -1,13 +1,17 @@
 //! Walks through JSON of any size, without keeping it.
 //!
-//! It checks the syntax of the arrays and objects that it enters. In other values, it only matches brackets and quotes. `serde_json` can neither pause
-//! inside a document nor tell the line of a value.
+//! It checks the syntax of the arrays and objects that it enters or skips. In a value that it passes, such as a record
+//! that is parsed later, it only matches brackets and quotes. `serde_json` can neither pause inside a document nor tell
+//! the line of a value.
 
 use std::io::{BufRead, BufReader, Read, Take};
 
 use crate::ingest::bytes::{BytesRead, Fault, InputError};
 use crate::ingest::rows::Source;
 use crate::ingest::rows::json_lines::MAX_LINE;
+
+/// Bounds the memory for a skipped value.
+const MAX_DEPTH: usize = 1 << 16;
 
 /// A position in a stream of JSON.
 pub(super) struct Scanner<'a> {
@@ -93,6 +97,26 @@ impl<'a> Scanner<'a> {
         match container.is_object {
             true => serde_json::from_slice(&self.written_name).unwrap_or_default(),
             false => (container.count - 1).to_string(),
+        }
+    }
+
+    /// Moves past a value that nothing will parse. Its syntax counts, because a stray quote or bracket in it could
+    /// swallow the records after it.
+    pub(super) fn skip_value(&mut self) -> Result<(), InputError> {
+        let mut open = Vec::new();
+        loop {
+            match self.enter()? {
+                Some(_) if open.len() == MAX_DEPTH => return Err(self.unexpected("fewer levels of nesting")),
+                Some(container) => open.push(container),
+                None => self.pass_value(None)?,
+            }
+            loop {
+                let Some(innermost) = open.last_mut() else { return Ok(()) };
+                if self.next_in(innermost)? {
+                    break;
+                }
+                open.pop();
+            }
         }
     }
 
