@@ -25,10 +25,12 @@ use super::registry::SchemaId;
 use super::renaming::Renaming;
 use super::resolution::Resolution;
 use super::setup::{Setup, Topic};
+use super::snapshots::Snapshots;
 
 pub(super) struct Decoder<'s> {
     setup: &'s Setup,
     pub(super) formats: Formats<'s>,
+    pub(super) snapshots: Snapshots,
     writers: WriterCheck<'s>,
     parser: JsonParser,
     /// For each topic, the kind that `source.columns` gives to Debezium's JSON without a schema.
@@ -51,6 +53,7 @@ impl<'s> Decoder<'s> {
         Self {
             setup,
             formats: Formats::new(setup, runtime),
+            snapshots: Snapshots::new(setup.topics.len()),
             writers: WriterCheck::new(setup),
             parser: JsonParser::default(),
             given: setup.topics.iter().map(given).collect(),
@@ -98,6 +101,9 @@ impl<'s> Decoder<'s> {
             (Err(Failure::Invalid(reason)), Ok(())) => Body::Invalid(reason),
             (Ok(body), Ok(())) => body,
         };
+        if self.setup.envelope == Envelope::Debezium && matches!(message.body, Body::Deletion) {
+            self.snapshots.note(&message, None);
+        }
         let kind = message.kinds[0].as_deref().unwrap_or(&self.given[topic]);
         message.other_key = other_key(received, &message.body, kind, &mut self.parser).unwrap_or_default();
         self.renamings[topic].apply(&mut message, &mut self.parser);
@@ -232,6 +238,7 @@ impl<'s> Decoder<'s> {
             let Some(after) = row_after(row, || message.place(self.setup))? else {
                 return Ok(Body::Deletion);
             };
+            self.snapshots.note(message, Some(row));
             row = after;
             let known = &mut self.envelopes[message.topic];
             message.kinds[1] = message.kinds[1].take().map(|envelope| kind_after(envelope, known));

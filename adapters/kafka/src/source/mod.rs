@@ -36,6 +36,7 @@ mod resolution;
 mod rows;
 mod sample;
 mod setup;
+mod snapshots;
 mod switches;
 mod topics;
 mod trail;

@@ -21,6 +21,7 @@ use super::message::Message;
 use super::moves::Halves;
 use super::position::Position;
 use super::setup::Setup;
+use super::snapshots::Snapshots;
 use crate::client::KafkaClient;
 use crate::events::Events;
 
@@ -48,6 +49,8 @@ pub(super) struct Reading {
     pub(super) behind: u64,
     /// Whether the reader has passed the ends that the partitions had when it began.
     pub(super) has_caught_up: bool,
+    /// What all messages of the reader so far show about Debezium's snapshots.
+    pub(super) snapshots: Snapshots,
 }
 
 /// Reads after a position, or from the beginning, until the stream is dropped. `retention` is the life of tombstones.
@@ -146,6 +149,7 @@ impl<'s> Reader<'s> {
             position: self.position.clone(),
             behind,
             has_caught_up: self.has_caught_up,
+            snapshots: self.decoder.snapshots.clone(),
         })
     }
 

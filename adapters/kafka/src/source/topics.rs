@@ -178,9 +178,10 @@ impl ChangeSource for TopicSource {
         self.setup.unconverted.begin_replay();
         let (mut readings, mut backlog) = (self.read(None), Backlog::new(&self.setup));
         let (mut seen, mut tips) = (self.trails.clone(), vec![Tips::default(); self.trails.len()]);
+        let mut awaited = None;
         let position = loop {
             let reading = readings.try_next().await.map_err(|error| self.note_loss(error))?;
-            let Reading { messages, position, has_caught_up, .. } =
+            let Reading { messages, position, has_caught_up, snapshots, .. } =
                 reading.context("the reader has ended")?;
             block_in_place(|| messages.iter().try_for_each(|message| backlog.push(message)))?;
             for message in &messages {
@@ -193,8 +194,14 @@ impl ChangeSource for TopicSource {
                     seen[message.topic] = Trail::default();
                 }
             }
-            if has_caught_up {
-                break position;
+            match snapshots.unfinished(self.retention).next() {
+                _ if !has_caught_up => {}
+                None if snapshots.are_within(&position) => break position,
+                Some(topic) if awaited.replace(topic) != Some(topic) => tracing::warn!(
+                    "waiting for Debezium to finish its snapshot of the topic {}: if the connector has stopped, start it again",
+                    self.setup.topics[topic].name
+                ),
+                _ => {}
             }
         };
         ensure!(
@@ -219,12 +226,17 @@ impl ChangeSource for TopicSource {
     }
 
     fn follow(&mut self, after: &Position) -> BoxStream<'static, Result<Batch<Self>>> {
-        let batch = |Reading { messages, bytes, position, behind, .. }: Reading| Batch {
-            writes: messages.len() as u64,
-            changes: messages,
-            position,
-            bytes,
-            behind,
+        let (setup, retention, offsets) = (Arc::clone(&self.setup), self.retention, after.offsets.clone());
+        let batch = move |Reading { messages, bytes, position, behind, snapshots, .. }: Reading| {
+            // A later snapshot only repeats the rows that the topic has. A replay waits for the end of the first one.
+            let was_empty = |topic: &usize| offsets[*topic].iter().all(|offset| *offset == 0);
+            if let Some(topic) = snapshots.unfinished(retention).find(was_empty) {
+                bail!(CopyAgain(format!(
+                    "Debezium has begun to fill the topic {}",
+                    setup.topics[topic].name
+                )));
+            }
+            Ok(Batch { writes: messages.len() as u64, changes: messages, position, bytes, behind })
         };
         // A reader that hangs, or whose brokers do, learns of no further messages.
         let (health, began) = (Arc::clone(&self.context.health), Instant::now());
@@ -233,7 +245,7 @@ impl ChangeSource for TopicSource {
             let age = reading.position.caught_up.elapsed().unwrap_or_default();
             health.has_unread(Some(began + began.elapsed().saturating_sub(age)));
         };
-        self.read(Some(after.clone())).inspect_ok(note).map_ok(batch).boxed()
+        self.read(Some(after.clone())).inspect_ok(note).map(move |reading| reading.and_then(&batch)).boxed()
     }
 
     async fn describe(

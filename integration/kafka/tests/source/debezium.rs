@@ -71,7 +71,7 @@ pub(crate) fn avro_gets_labels_and_outlasts_an_outage_of_the_registry(site: &Sit
         framed(1, &[long(1)]),
         stored(2, "r", &[long(1), bytes([0xf8, 0x3a]), long(MICROSECONDS), weight, long(0)]),
     )?;
-    // One record is an unfinished snapshot.
+    // Without the member `source`, only a rule can tell that one record is too few.
     service.start(&format!("{DEBEZIUM}{}[checks]\nmin_count = ['2']", registry.settings()))?;
     service.logs("refused")?;
     ensure!(service.records("Item").is_err(), "there is a version");

@@ -12,6 +12,7 @@ mod reading;
 mod registry;
 mod renames;
 mod restarts;
+mod snapshots;
 mod stored;
 mod values;
 mod vectors;
@@ -103,6 +104,9 @@ fn all_trials() -> Vec<(&'static str, Trial)> {
         losses::another_cluster_is_refused_until_the_version_may_be_replaced,
         debezium::json_with_schemas_gets_labels_and_a_truncation_stops_it,
         debezium::json_without_schemas_needs_columns,
+        snapshots::a_snapshot_is_awaited_unless_its_topic_is_complete,
+        snapshots::a_snapshot_is_awaited_in_a_topic_that_was_empty,
+        snapshots::a_snapshot_is_not_awaited_if_its_last_row_is_gone_or_unmarked,
         values::branches_are_named_only_if_their_json_is_alike,
         values::recursive_types_and_whole_unions_keep_their_logical_types,
         values::names_may_break_the_rules_of_avro,

@@ -1,0 +1,68 @@
+//! Tells whether Debezium is still writing the first snapshot of a topic, which then has only a part of its table.
+//!
+//! Debezium marks the last row of each table. Compaction can remove that row, but only for a later change or a
+//! tombstone. So a snapshot is unfinished while its other rows are all that the topic has.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use hollowcast_records::ingest::json_lines::{Members, Value};
+
+use super::message::{Message, member};
+use super::position::Position;
+
+/// What the messages that a reader has decoded show about each topic.
+#[derive(Clone)]
+pub(super) struct Snapshots(Vec<Stage>);
+
+#[derive(Clone, Copy)]
+enum Stage {
+    Unknown,
+    /// With the time of its newest row.
+    Running(SystemTime),
+    /// With the time at which the reader has learned this.
+    Over(SystemTime),
+}
+
+impl Snapshots {
+    pub(super) fn new(topics: usize) -> Self {
+        Self(vec![Stage::Unknown; topics])
+    }
+
+    /// Takes note of a message with its envelope, or of a deletion.
+    pub(super) fn note(&mut self, message: &Message, envelope: Option<Members<'_>>) {
+        let stage = &mut self.0[message.topic];
+        let written = UNIX_EPOCH + Duration::from_millis(message.timestamp_ms.max(0).cast_unsigned());
+        *stage = match (*stage, envelope.and_then(marker)) {
+            // If the first table has a single row, Debezium marks it only as the first one.
+            (Stage::Over(_), _) | (_, Some("first")) => return,
+            (Stage::Running(newest), Some("true" | "first_in_data_collection")) => {
+                Stage::Running(newest.max(written))
+            }
+            (Stage::Unknown, Some("true" | "first_in_data_collection")) => Stage::Running(written),
+            _ => Stage::Over(SystemTime::now()),
+        };
+    }
+
+    /// Returns the topics with an unfinished snapshot. After the `retention` of tombstones, the sign of its end may be
+    /// gone, so it counts as finished.
+    pub(super) fn unfinished(&self, retention: Duration) -> impl Iterator<Item = usize> {
+        let is_running = move |stage: &Stage| matches!(stage, Stage::Running(newest) if newest.elapsed().unwrap_or_default() < retention);
+        self.0.iter().enumerate().filter(move |(_, stage)| is_running(stage)).map(|(topic, _)| topic)
+    }
+
+    /// Tells whether `position` has all rows of the finished snapshots. Their last rows may have overtaken others.
+    pub(super) fn are_within(&self, position: &Position) -> bool {
+        self.0.iter().all(|stage| !matches!(stage, Stage::Over(learned) if *learned > position.caught_up))
+    }
+}
+
+/// Returns the place of a row in its snapshot. Before version 2, Debezium does not mark the end of each table.
+fn marker(envelope: Members<'_>) -> Option<&str> {
+    let Value::Object(source) = member(envelope, "source")? else { return None };
+    match (member(source, "version")?, member(source, "snapshot")?) {
+        (Value::Text(version), Value::Text(marker)) => {
+            (version.split('.').next()?.parse::<u32>().ok()? >= 2).then_some(marker)
+        }
+        _ => None,
+    }
+}
