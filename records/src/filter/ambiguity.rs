@@ -48,7 +48,9 @@ pub(super) fn check_order(asked: &Condition, fields: &[Path<'_>]) -> Result<(), 
     };
     let Path { schema, record, .. } = fields[0];
     let mut key = record.key.iter().map(|field| Path::of_key(schema, record, field));
-    let problem = apparent.range_problem(&columns);
+    // A whole number in the filter does not show that the stored ones are whole.
+    let fractions = if apparent.name() == "Int64" { " (or decimal if there are fractions)" } else { "" };
+    let problem = apparent.range_problem(&columns) + fractions;
     // A key cannot have floats.
     let is_key = key.any(|path| columns.contains(&path.column()));
     Err(or_quotes(asked, &if is_key { problem.replace("=Float64", "=decimal") } else { problem }))

@@ -70,7 +70,9 @@ fn a_key_with_fractions_is_advised_to_be_a_decimal() {
     let content = "id,n\n9.5,1\n10.5,2\n";
     let options = pasted(&first("1.csv", content, &[]).1, "as numbers, pass ");
     let sandbox = first("1.csv", content, &["--column=id=Text"]).0;
-    sandbox.run("find", &["id>10"]).fails(2, &["compared letter by letter"]);
+    sandbox
+        .run("find", &["id>10"])
+        .fails(2, &["compared letter by letter", "or decimal if there are fractions"]);
     records_with(&sandbox, "1.csv", content, &options);
     assert_eq!(sandbox.run("find", &["id>10"]).stdout, "{\"id\":\"10.5\",\"n\":2}\n");
 }
