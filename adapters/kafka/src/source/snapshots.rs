@@ -1,14 +1,16 @@
 //! Tells whether Debezium is still writing the first snapshot of a topic, which then has only a part of its table.
 //!
-//! Debezium marks the last row of each table. Compaction can remove that row, but only for a later change or a
-//! tombstone. So a snapshot is unfinished while its other rows are all that the topic has.
+//! Debezium marks the last row of each table. Compaction can remove that row, but only for a later message. So a
+//! snapshot is unfinished while its other rows are all that the topic has, and no version has read the topic before.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use hollowcast_records::ingest::json_lines::{Members, Value};
+use hollowcast_runtime::feed::CopyAgain;
 
 use super::message::{Message, member};
 use super::position::Position;
+use super::setup::Topic;
 
 /// What the messages that a reader has decoded show about each topic.
 #[derive(Clone)]
@@ -43,17 +45,35 @@ impl Snapshots {
         };
     }
 
-    /// Returns the topics with an unfinished snapshot. After the `retention` of tombstones, the sign of its end may be
-    /// gone, so it counts as finished.
-    pub(super) fn unfinished(&self, retention: Duration) -> impl Iterator<Item = usize> {
-        let is_running = move |stage: &Stage| matches!(stage, Stage::Running(newest) if newest.elapsed().unwrap_or_default() < retention);
-        self.0.iter().enumerate().filter(move |(_, stage)| is_running(stage)).map(|(topic, _)| topic)
+    /// Returns a topic whose first snapshot is unfinished. `published` returns the offsets that the newest version has
+    /// reached in a topic.
+    pub(super) fn unfinished<'o>(
+        &self,
+        retention: Duration,
+        published: impl Fn(usize) -> &'o [i64],
+    ) -> Option<usize> {
+        self.0.iter().enumerate().position(|(topic, stage)| {
+            let Stage::Running(newest) = stage else { return false };
+            // One message may be the row that is only marked as the first. A later snapshot just repeats rows.
+            let is_first = published(topic).iter().sum::<i64>() <= 1;
+            // After the `retention` of tombstones, the sign of the end may be gone.
+            is_first && newest.elapsed().unwrap_or_default() < retention
+        })
     }
 
     /// Tells whether `position` has all rows of the finished snapshots. Their last rows may have overtaken others.
     pub(super) fn are_within(&self, position: &Position) -> bool {
         self.0.iter().all(|stage| !matches!(stage, Stage::Over(learned) if *learned > position.caught_up))
     }
+}
+
+/// Returns the error for a topic whose first snapshot is unfinished. The feed replays the topics until it has ended.
+pub(super) fn unfinished(topic: &Topic) -> CopyAgain {
+    CopyAgain(format!(
+        "waiting for Debezium to finish its snapshot of the topic {}: check that the connector runs; \
+         if the snapshot has ended, update any row of that table",
+        topic.name
+    ))
 }
 
 /// Returns the place of a row in its snapshot. Before version 2, Debezium does not mark the end of each table.

@@ -23,6 +23,7 @@ use super::position::{CLUSTER_TAG, Position, offsets_of};
 use super::protobuf::TYPES_TAG;
 use super::reader::{self, Reading};
 use super::setup::Setup;
+use super::snapshots::unfinished;
 use super::trail::{Tips, Trail};
 
 /// A shutdown waits for no more pages than these.
@@ -178,7 +179,6 @@ impl ChangeSource for TopicSource {
         self.setup.unconverted.begin_replay();
         let (mut readings, mut backlog) = (self.read(None), Backlog::new(&self.setup));
         let (mut seen, mut tips) = (self.trails.clone(), vec![Tips::default(); self.trails.len()]);
-        let mut awaited = None;
         let position = loop {
             let reading = readings.try_next().await.map_err(|error| self.note_loss(error))?;
             let Reading { messages, position, has_caught_up, snapshots, .. } =
@@ -194,14 +194,15 @@ impl ChangeSource for TopicSource {
                     seen[message.topic] = Trail::default();
                 }
             }
-            match snapshots.unfinished(self.retention).next() {
-                _ if !has_caught_up => {}
-                None if snapshots.are_within(&position) => break position,
-                Some(topic) if awaited.replace(topic) != Some(topic) => tracing::warn!(
-                    "waiting for Debezium to finish its snapshot of the topic {}: if the connector has stopped, start it again",
-                    self.setup.topics[topic].name
-                ),
-                _ => {}
+            let published = |topic: usize| match seen[topic].exceeds(&position.offsets[topic]) {
+                true => &[][..],
+                false => &seen[topic].offsets,
+            };
+            if has_caught_up && let Some(topic) = snapshots.unfinished(self.retention, published) {
+                return Err(self.note_loss(unfinished(&self.setup.topics[topic]).into()));
+            }
+            if has_caught_up && snapshots.are_within(&position) {
+                break position;
             }
         };
         ensure!(
@@ -228,13 +229,8 @@ impl ChangeSource for TopicSource {
     fn follow(&mut self, after: &Position) -> BoxStream<'static, Result<Batch<Self>>> {
         let (setup, retention, offsets) = (Arc::clone(&self.setup), self.retention, after.offsets.clone());
         let batch = move |Reading { messages, bytes, position, behind, snapshots, .. }: Reading| {
-            // A later snapshot only repeats the rows that the topic has. A replay waits for the end of the first one.
-            let was_empty = |topic: &usize| offsets[*topic].iter().all(|offset| *offset == 0);
-            if let Some(topic) = snapshots.unfinished(retention).find(was_empty) {
-                bail!(CopyAgain(format!(
-                    "Debezium has begun to fill the topic {}",
-                    setup.topics[topic].name
-                )));
+            if let Some(topic) = snapshots.unfinished(retention, |topic| &offsets[topic]) {
+                bail!(unfinished(&setup.topics[topic]));
             }
             Ok(Batch { writes: messages.len() as u64, changes: messages, position, bytes, behind })
         };

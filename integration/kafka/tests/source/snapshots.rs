@@ -1,11 +1,14 @@
 //! Debezium's first snapshot of a table is published only as a whole.
 
+use std::time::Duration;
+
 use anyhow::{Result, ensure};
-use hollowcast_kafka_trials::{Service, Topic};
+use hollowcast_kafka_trials::{Service, Topic, eventually};
+use rdkafka::Message;
 use serde_json::{Value, json};
 
-use crate::Site;
 use crate::debezium::{DEBEZIUM, change, key};
+use crate::{EAGER, Site};
 
 const WAITING: &str = "waiting for Debezium to finish its snapshot";
 
@@ -24,17 +27,28 @@ fn records(ids: impl IntoIterator<Item = i32>) -> Value {
 }
 
 pub(crate) fn a_snapshot_is_awaited_unless_its_topic_is_complete(site: &Site) -> Result<()> {
-    let (topic, mut service) = site.open(3, &[])?;
+    let (topic, mut service) = site.open(1, &[])?;
     put_rows(&topic, "3.3.1.Final", &[(1, "first"), (2, "true")])?;
     service.start(DEBEZIUM)?;
-    service.logs(WAITING)?;
+    service.answers("/readyz", WAITING)?;
     ensure!(service.records("Item").is_err(), "a part of the table is published");
     // The connector has restarted.
     put_rows(&topic, "3.3.1.Final", &[(1, "first"), (2, "true"), (3, "last")])?;
     service.reaches("Item", records(1..=3))?;
 
-    put_rows(&topic, "3.3.1.Final", &[(1, "first"), (4, "true")])?;
+    // A later snapshot is aborted, after it has replaced the last row of the first one.
+    put_rows(&topic, "3.3.1.Final", &[(1, "first"), (3, "true"), (4, "true")])?;
     service.reaches("Item", records(1..=4))?;
+    service.kill();
+    topic.configure(&EAGER[..2])?;
+    eventually(Duration::from_secs(1), || {
+        // Only a further message closes the segment.
+        put_rows(&topic, "3.3.1.Final", &[(4, "true")])?;
+        let mut count = 0;
+        topic.read(|message| count += usize::from(message.key() == Some(key(3).as_bytes())))?;
+        ensure!(count == 1, "the key has {count} messages");
+        Ok(())
+    })?;
     service.replay(DEBEZIUM)?;
     service.reaches("Item", records(1..=4))
 }
@@ -52,7 +66,16 @@ pub(crate) fn a_snapshot_is_awaited_in_a_topic_that_was_empty(site: &Site) -> Re
     service.logs(WAITING)?;
     ensure!(service.records("Late").is_err(), "a part of the table is published");
     put_rows(&late, "3.3.1.Final", &[(3, "last_in_data_collection")])?;
-    service.reaches("Late", records(1..=3))
+    service.reaches("Late", records(1..=3))?;
+
+    // That row was the beginning of a larger table after all.
+    service.kill();
+    put_rows(&early, "3.3.1.Final", &[(2, "true")])?;
+    service.start(DEBEZIUM)?;
+    service.logs(&format!("{WAITING} of the topic {}.early", site.name))?;
+    service.reaches("Early", records([1]))?;
+    put_rows(&early, "3.3.1.Final", &[(3, "last")])?;
+    service.reaches("Early", records(1..=3))
 }
 
 pub(crate) fn a_snapshot_is_not_awaited_if_its_last_row_is_gone_or_unmarked(site: &Site) -> Result<()> {
