@@ -121,7 +121,9 @@ impl ChangeSource for PostgresSource {
         let doubt = match Catalogue::read(&control, &self.database.exclusions).await?.filter(is_known) {
             _ if !position.leads_to(end) => "the database has failed over, or was restored".to_owned(),
             None => {
-                tracing::info!("source.fill, the tables or source.columns have changed");
+                tracing::info!(
+                    "a table was altered or truncated, or source.fill or source.columns has changed"
+                );
                 return Ok(None);
             }
             Some(catalogue) => match Slot::start(&control, &self.slot, position.lsn).await? {
