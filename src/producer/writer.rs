@@ -6,7 +6,7 @@ pub(crate) mod derived;
 mod lacking;
 #[cfg(feature = "serde")]
 mod serialized;
-mod written_defaults;
+pub(crate) mod written_defaults;
 
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -307,7 +307,10 @@ impl CycleWriter {
             let key = || key_text(table.keys().kinds(), key);
             put.map_err(|error| self.refuse(ProducerError::stage(table.name(), &key(), error)))?;
             match self.defaults[index.0 as usize].find(schema, index, message, is_given) {
-                Some(field) => Err(self.refuse(ProducerError::record(table.name(), field.refusal(&key())))),
+                Some(field) => {
+                    let reason = field.refusal(&format!("the record {}", key()));
+                    Err(self.refuse(ProducerError::record(table.name(), reason)))
+                }
                 None => Ok(()),
             }
         })

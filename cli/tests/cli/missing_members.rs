@@ -130,6 +130,7 @@ fn a_member_that_no_record_has_is_a_loss_and_reads_as_null() {
     let (sandbox, record) = (declared(), FIRST.replace(r#""quota":0,"#, ""));
     sandbox.publish("items.jsonl", &record, &[]).fails(3, &["--allow-missing=quota"]);
     sandbox.publish("items.jsonl", &record, &["--allow-missing=quota"]).succeeds();
-    sandbox.change("--upsert", "items.jsonl", &lacking(r#""quota":0,"#), &[]).succeeds();
+    let changes = lacking(r#""quota":0,"#).replace(r#""quota":0"#, r#""quota":5"#);
+    sandbox.change("--upsert", "items.jsonl", &changes, &[]).succeeds();
     assert_eq!(sandbox.run("get", &["2"]).json()["quota"], json!(null));
 }

@@ -1,5 +1,6 @@
 //! Refuses changes that give an unfilled field its default, which would read as null (keeps semantics 38).
 
+use super::ChangeWriter;
 use crate::schema::stored_fields::columns_of;
 use crate::schema::{Field, Schema, TypeIndex};
 use crate::unfilled::FieldsByType;
@@ -7,8 +8,10 @@ use crate::wire::field_values::{self, has_value};
 use crate::wire::{DynamicStruct, StructReader};
 
 /// The unfilled fields of one type that cannot be null. Most types have none.
-pub(super) struct WrittenDefaults(Vec<Watched>);
+#[derive(Debug)]
+pub struct WrittenDefaults(Vec<Watched>);
 
+#[derive(Debug)]
 pub(super) struct Watched {
     /// As manifests name it.
     pub(super) name: String,
@@ -36,7 +39,24 @@ impl WrittenDefaults {
         Self(watched.collect())
     }
 
-    /// Returns a field that has its default in the canonical `message` of a record, although it `is_given` by the
+    /// Returns those of a type that `writer` changes.
+    #[must_use]
+    pub fn of(writer: &ChangeWriter, index: TypeIndex) -> &Self {
+        &writer.0.defaults[index.0 as usize]
+    }
+
+    /// Returns the reason to refuse a record of a file, which `has` only some of the top-level columns.
+    pub fn refusal(
+        &self,
+        schema: &Schema,
+        index: TypeIndex,
+        message: &[u64],
+        has: impl Fn(&str) -> bool,
+    ) -> Option<String> {
+        Some(self.find(schema, index, message, |field| has(&field.column))?.refusal("this record"))
+    }
+
+    /// Returns a field that has its default in the `message` of a record, although it `is_given` by the
     /// source. Any other field has its default because nobody wrote it.
     pub(super) fn find(
         &self,
@@ -64,11 +84,11 @@ impl WrittenDefaults {
 }
 
 impl Watched {
-    pub(super) fn refusal(&self, key: &str) -> String {
+    pub(super) fn refusal(&self, record: &str) -> String {
         let Self { column, default, .. } = self;
         format!(
-            "the record {key} sets {column} to {default}, which would read as null, because the field is no longer \
-             populated; first publish all records with {column}, or leave it out of the changes"
+            "{record} sets {column} to {default}, which would read as null, because the field is no longer populated; \
+             first publish all records with {column} as a complete version, or leave it out of the changes"
         )
     }
 }

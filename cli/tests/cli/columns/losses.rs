@@ -91,12 +91,17 @@ fn changes_cannot_write_a_zero_that_would_read_as_null() {
     sandbox.publish("1.csv", "id,item_title\n1,Tea\n2,Pot\n", &options).succeeds();
     let change = |flag, name, content| sandbox.change(flag, name, content, &["--type=Item"]);
     let set = |value| sandbox.run("set", &["2", value, "--type=Item"]);
-    let refusal =
-        ["the record 2 sets price to 0, which would read as null", "publish all records with price"];
+    let refusal = ["sets price to 0, which would read as null", "publish all records with price"];
     // The stored bytes would not even change.
     set("price=0").fails(3, &refusal);
     change("--upsert", "2.csv", "id,item_title,price\n1,Tea,4\n2,Pot,0\n").fails(3, &refusal);
     change("--merge", "3.jsonl", r#"{"id":2,"price":0}"#).fails(3, &refusal);
+    // Other records of the same change may lack the field.
+    change("--merge", "3.jsonl", "{\"id\":1,\"item_title\":\"Urn\"}\n{\"id\":2,\"price\":0}")
+        .fails(3, &["3.jsonl:2", refusal[0]]);
+    let narrow = format!("--upsert={}", path(&sandbox, "narrow.csv", "id,item_title\n1,Urn\n"));
+    let zero = "id,item_title,price\n2,Pot,0\n";
+    sandbox.change("--upsert", "2.csv", zero, &["--type=Item", &narrow]).fails(3, &["2.csv:2", refusal[0]]);
     // The producers for Go and Java declare their fields.
     let lines = "table Item Item id\nstruct Item\nfield id UInt32 required\nfield price Float64 required\n";
     let declared =
