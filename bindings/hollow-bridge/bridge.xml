@@ -4,7 +4,7 @@
 
   <groupId>hollowcast</groupId>
   <artifactId>hollow-bridge</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <description>Follows a dataset of Netflix Hollow, and publishes its versions to Hollowcast.</description>
   <licenses>
     <license>

@@ -4,7 +4,7 @@
 
   <groupId>hollowcast</groupId>
   <artifactId>hollowcast</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <description>Reads a Hollowcast dataset from local memory, and keeps it up to date.</description>
   <licenses>
     <license>

@@ -4,7 +4,7 @@
 
   <groupId>hollowcast</groupId>
   <artifactId>hollowcast-spring-boot-starter</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <description>Makes a bean for each Hollowcast dataset of a Spring Boot service, with health, metrics and JSON.</description>
   <licenses>
     <license>

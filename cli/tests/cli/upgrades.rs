@@ -92,9 +92,8 @@ fn commands_continue_the_work_of_the_other_release() {
         second.run("rollback", &["1"]).succeeds();
         both_read(&airports(ROWS, 1));
         let wider = "icao,name,elevation,country\nEDDF,Frankfurt,364,DE\n";
-        // Unlike release 0.2.4, this one would hold the version back by itself.
         first.publish("wider.csv", wider, &["--allow-shrink", "--hold-back"]).succeeds();
-        second.run("unpin", &[]).succeeds();
+        second.run("unpin", &["5"]).succeeds();
         second.run("snapshot", &[]).succeeds();
         first.run("retain", &["--keep", "1", "--max-age", "0s"]).succeeds();
         assert_eq!(second.versions(), [5]);
@@ -105,8 +104,7 @@ fn commands_continue_the_work_of_the_other_release() {
 #[test]
 #[ignore = "needs the last release"]
 fn a_standby_takes_over_from_the_other_release_while_consumers_of_both_follow() {
-    // Only the newer release takes a version in `unpin`.
-    for ([first, second], good) in both_ways().into_iter().zip([&["latest"][..], &[]]) {
+    for [first, second] in both_ways() {
         let change = |turn| first.file("airports.csv", airports(ROWS, turn));
         change(1);
         let active = produce(&first, "active");
@@ -123,7 +121,7 @@ fn a_standby_takes_over_from_the_other_release_while_consumers_of_both_follow() 
         all_serve(2);
         first.run("pin", &["1"]).succeeds();
         all_serve(1);
-        second.run("unpin", good).succeeds();
+        second.run("unpin", &["latest"]).succeeds();
 
         let returned = produce(&first, "returned");
         returned.logs("standing by");

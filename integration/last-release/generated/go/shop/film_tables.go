@@ -168,6 +168,11 @@ func (r FilmHost) IP() netip.Addr {
 	return fieldsOfFilmHost[0].Of(hollowcast.Record(r)).Addr()
 }
 
+// HasIP tells whether the field "ip" has a value.
+func (r FilmHost) HasIP() bool {
+	return !fieldsOfFilmHost[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Net reads the field "net".
 func (r FilmHost) Net() netip.Prefix {
 	return fieldsOfFilmHost[1].Of(hollowcast.Record(r)).Prefix()
@@ -213,6 +218,11 @@ var fieldsOfFilmItem = FilmExpected.Fields("Item")
 // ID reads the field "id".
 func (r FilmItem) ID() int64 {
 	return fieldsOfFilmItem[0].Of(hollowcast.Record(r)).Int()
+}
+
+// HasID tells whether the field "id" has a value.
+func (r FilmItem) HasID() bool {
+	return !fieldsOfFilmItem[0].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Titles reads the field "titles".
@@ -284,9 +294,19 @@ func (r FilmItem) TreesAsMap() bool {
 	return fieldsOfFilmItem[6].Of(hollowcast.Record(r)).Bool()
 }
 
+// HasTreesAsMap tells whether the field "treesAsMap" has a value.
+func (r FilmItem) HasTreesAsMap() bool {
+	return !fieldsOfFilmItem[6].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Equal reads the field "equal".
 func (r FilmItem) Equal() bool {
 	return fieldsOfFilmItem[7].Of(hollowcast.Record(r)).Bool()
+}
+
+// HasEqual tells whether the field "equal" has a value.
+func (r FilmItem) HasEqual() bool {
+	return !fieldsOfFilmItem[7].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Days reads the field "days".
@@ -408,6 +428,11 @@ func (r FilmSize) Width() uint16 {
 	return uint16(fieldsOfFilmSize[0].Of(hollowcast.Record(r)).Uint())
 }
 
+// HasWidth tells whether the field "width" has a value.
+func (r FilmSize) HasWidth() bool {
+	return !fieldsOfFilmSize[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Equal compares the content of all fields, also across versions.
 func (r FilmSize) Equal(other FilmSize) bool {
 	return hollowcast.Record(r).Equal(hollowcast.Record(other))
@@ -525,6 +550,11 @@ var fieldsOfFilmYear = FilmExpected.Fields("Year")
 // Key reads the field "key".
 func (r FilmYear) Key() int32 {
 	return int32(fieldsOfFilmYear[0].Of(hollowcast.Record(r)).Int())
+}
+
+// HasKey tells whether the field "key" has a value.
+func (r FilmYear) HasKey() bool {
+	return !fieldsOfFilmYear[0].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Value reads the field "value".

@@ -253,6 +253,11 @@ func (r Buffer) X() bool {
 	return fieldsOfBuffer[0].Of(hollowcast.Record(r)).Bool()
 }
 
+// HasX tells whether the field "x" has a value.
+func (r Buffer) HasX() bool {
+	return !fieldsOfBuffer[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Equal compares the content of all fields, also across versions.
 func (r Buffer) Equal(other Buffer) bool {
 	return hollowcast.Record(r).Equal(hollowcast.Record(other))
@@ -313,6 +318,11 @@ func (r Item) ID() int64 {
 	return fieldsOfItem[0].Of(hollowcast.Record(r)).Int()
 }
 
+// HasID tells whether the field "id" has a value.
+func (r Item) HasID() bool {
+	return !fieldsOfItem[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Title reads the field "the %22title%22 %2A%2F %60%5Cu000a".
 func (r Item) Title() string {
 	return fieldsOfItem[1].Of(hollowcast.Record(r)).Text()
@@ -333,9 +343,19 @@ func (r Item) Tiny() int8 {
 	return int8(fieldsOfItem[2].Of(hollowcast.Record(r)).Int())
 }
 
+// HasTiny tells whether the field "tiny" has a value.
+func (r Item) HasTiny() bool {
+	return !fieldsOfItem[2].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Huge reads the field "huge".
 func (r Item) Huge() uint64 {
 	return fieldsOfItem[3].Of(hollowcast.Record(r)).Uint()
+}
+
+// HasHuge tells whether the field "huge" has a value.
+func (r Item) HasHuge() bool {
+	return !fieldsOfItem[3].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Ratio reads the field "ratio".
@@ -343,9 +363,19 @@ func (r Item) Ratio() float32 {
 	return float32(fieldsOfItem[4].Of(hollowcast.Record(r)).Float())
 }
 
+// HasRatio tells whether the field "ratio" has a value.
+func (r Item) HasRatio() bool {
+	return !fieldsOfItem[4].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Flag reads the field "flag".
 func (r Item) Flag() bool {
 	return fieldsOfItem[5].Of(hollowcast.Record(r)).Bool()
+}
+
+// HasFlag tells whether the field "flag" has a value.
+func (r Item) HasFlag() bool {
+	return !fieldsOfItem[5].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Blob reads the field "blob".
@@ -366,6 +396,11 @@ func (r Item) AppendBlob(buffer []byte) []byte {
 // Kind reads the field "kind".
 func (r Item) Kind() Kind {
 	return Kind(fieldsOfItem[7].Of(hollowcast.Record(r)).Text())
+}
+
+// HasKind tells whether the field "kind" has a value.
+func (r Item) HasKind() bool {
+	return !fieldsOfItem[7].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Motto reads the field "motto".
@@ -398,9 +433,19 @@ func (r Item) SizeWidth() uint16 {
 	return uint16(fieldsOfItem[10].Of(hollowcast.Record(r)).Uint())
 }
 
+// HasSizeWidth tells whether the field "size.width" has a value.
+func (r Item) HasSizeWidth() bool {
+	return !fieldsOfItem[10].Of(hollowcast.Record(r)).IsNull()
+}
+
 // SizeDepth reads the field "size.depth".
 func (r Item) SizeDepth() uint8 {
 	return uint8(fieldsOfItem[11].Of(hollowcast.Record(r)).Uint())
+}
+
+// HasSizeDepth tells whether the field "size.depth" has a value.
+func (r Item) HasSizeDepth() bool {
+	return !fieldsOfItem[11].Of(hollowcast.Record(r)).IsNull()
 }
 
 // HasShapeDot tells whether the field "shape.dot" has a value.
@@ -610,9 +655,19 @@ func (r Item) Took() time.Duration {
 	return fieldsOfItem[28].Of(hollowcast.Record(r)).Duration()
 }
 
+// HasTook tells whether the field "took" has a value.
+func (r Item) HasTook() bool {
+	return !fieldsOfItem[28].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Price reads the field "price".
 func (r Item) Price() hollowcast.Decimal {
 	return fieldsOfItem[29].Of(hollowcast.Record(r)).Decimal()
+}
+
+// HasPrice tells whether the field "price" has a value.
+func (r Item) HasPrice() bool {
+	return !fieldsOfItem[29].Of(hollowcast.Record(r)).IsNull()
 }
 
 // PriceFloat reads the field "price" as the nearest float, and does not allocate.
@@ -680,9 +735,19 @@ func (r Item) Narrow() int16 {
 	return int16(fieldsOfItem[35].Of(hollowcast.Record(r)).Int())
 }
 
+// HasNarrow tells whether the field "narrow" has a value.
+func (r Item) HasNarrow() bool {
+	return !fieldsOfItem[35].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Single reads the field "single".
 func (r Item) Single() float32 {
 	return float32(fieldsOfItem[36].Of(hollowcast.Record(r)).Float())
+}
+
+// HasSingle tells whether the field "single" has a value.
+func (r Item) HasSingle() bool {
+	return !fieldsOfItem[36].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Notes reads the field "notes".
@@ -762,6 +827,11 @@ func (r ItemCount) AppendKey(buffer []byte) []byte {
 // Value reads the field "value".
 func (r ItemCount) Value() int64 {
 	return fieldsOfItemCount[1].Of(hollowcast.Record(r)).Int()
+}
+
+// HasValue tells whether the field "value" has a value.
+func (r ItemCount) HasValue() bool {
+	return !fieldsOfItemCount[1].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Equal compares the content of all fields, also across versions.
@@ -849,6 +919,11 @@ func (r ItemSaleKey) Day() uint16 {
 	return uint16(fieldsOfItemSaleKey[1].Of(hollowcast.Record(r)).Uint())
 }
 
+// HasDay tells whether the field "day" has a value.
+func (r ItemSaleKey) HasDay() bool {
+	return !fieldsOfItemSaleKey[1].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Shop reads the field "shop".
 func (r ItemSaleKey) Shop() string {
 	return fieldsOfItemSaleKey[2].Of(hollowcast.Record(r)).Text()
@@ -889,6 +964,11 @@ func (r ItemNode_) X() bool {
 	return fieldsOfItemNode_[0].Of(hollowcast.Record(r)).Bool()
 }
 
+// HasX tells whether the field "x" has a value.
+func (r ItemNode_) HasX() bool {
+	return !fieldsOfItemNode_[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Equal compares the content of all fields, also across versions.
 func (r ItemNode_) Equal(other ItemNode_) bool {
 	return hollowcast.Record(r).Equal(hollowcast.Record(other))
@@ -912,6 +992,11 @@ var fieldsOfItemTable_ = Expected.Fields("ItemTable")
 // X reads the field "x".
 func (r ItemTable_) X() bool {
 	return fieldsOfItemTable_[0].Of(hollowcast.Record(r)).Bool()
+}
+
+// HasX tells whether the field "x" has a value.
+func (r ItemTable_) HasX() bool {
+	return !fieldsOfItemTable_[0].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Equal compares the content of all fields, also across versions.
@@ -939,6 +1024,11 @@ func (r KindByName) X() bool {
 	return fieldsOfKindByName[0].Of(hollowcast.Record(r)).Bool()
 }
 
+// HasX tells whether the field "x" has a value.
+func (r KindByName) HasX() bool {
+	return !fieldsOfKindByName[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Equal compares the content of all fields, also across versions.
 func (r KindByName) Equal(other KindByName) bool {
 	return hollowcast.Record(r).Equal(hollowcast.Record(other))
@@ -962,6 +1052,11 @@ var fieldsOfObject = Expected.Fields("Object")
 // X reads the field "x".
 func (r Object) X() bool {
 	return fieldsOfObject[0].Of(hollowcast.Record(r)).Bool()
+}
+
+// HasX tells whether the field "x" has a value.
+func (r Object) HasX() bool {
+	return !fieldsOfObject[0].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Equal compares the content of all fields, also across versions.
@@ -1168,9 +1263,19 @@ func (r Pair) ValueLeft() bool {
 	return fieldsOfPair[1].Of(hollowcast.Record(r)).Bool()
 }
 
+// HasValueLeft tells whether the field "value.left" has a value.
+func (r Pair) HasValueLeft() bool {
+	return !fieldsOfPair[1].Of(hollowcast.Record(r)).IsNull()
+}
+
 // ValueRight reads the field "value.right".
 func (r Pair) ValueRight() bool {
 	return fieldsOfPair[2].Of(hollowcast.Record(r)).Bool()
+}
+
+// HasValueRight tells whether the field "value.right" has a value.
+func (r Pair) HasValueRight() bool {
+	return !fieldsOfPair[2].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Equal compares the content of all fields, also across versions.
@@ -1198,6 +1303,11 @@ func (r Require_) X() bool {
 	return fieldsOfRequire_[0].Of(hollowcast.Record(r)).Bool()
 }
 
+// HasX tells whether the field "x" has a value.
+func (r Require_) HasX() bool {
+	return !fieldsOfRequire_[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Equal compares the content of all fields, also across versions.
 func (r Require_) Equal(other Require_) bool {
 	return hollowcast.Record(r).Equal(hollowcast.Record(other))
@@ -1223,6 +1333,11 @@ func (r Sale) Shop() string {
 	return fieldsOfSale[0].Of(hollowcast.Record(r)).Text()
 }
 
+// HasShop tells whether the field "shop" has a value.
+func (r Sale) HasShop() bool {
+	return !fieldsOfSale[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // AppendShop appends the field "shop" to a buffer.
 func (r Sale) AppendShop(buffer []byte) []byte {
 	return fieldsOfSale[0].Of(hollowcast.Record(r)).AppendTo(buffer)
@@ -1233,9 +1348,19 @@ func (r Sale) Day() uint16 {
 	return uint16(fieldsOfSale[1].Of(hollowcast.Record(r)).Uint())
 }
 
+// HasDay tells whether the field "day" has a value.
+func (r Sale) HasDay() bool {
+	return !fieldsOfSale[1].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Amount reads the field "amount".
 func (r Sale) Amount() int32 {
 	return int32(fieldsOfSale[2].Of(hollowcast.Record(r)).Int())
+}
+
+// HasAmount tells whether the field "amount" has a value.
+func (r Sale) HasAmount() bool {
+	return !fieldsOfSale[2].Of(hollowcast.Record(r)).IsNull()
 }
 
 // Equal compares the content of all fields, also across versions.
@@ -1261,6 +1386,11 @@ var fieldsOfState = Expected.Fields("State")
 // Code reads the field "code".
 func (r State) Code() string {
 	return fieldsOfState[0].Of(hollowcast.Record(r)).Text()
+}
+
+// HasCode tells whether the field "code" has a value.
+func (r State) HasCode() bool {
+	return !fieldsOfState[0].Of(hollowcast.Record(r)).IsNull()
 }
 
 // AppendCode appends the field "code" to a buffer.
@@ -1293,9 +1423,19 @@ func (r String) Type() Kind {
 	return Kind(fieldsOfString[0].Of(hollowcast.Record(r)).Text())
 }
 
+// HasType tells whether the field "type" has a value.
+func (r String) HasType() bool {
+	return !fieldsOfString[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Class reads the field "class".
 func (r String) Class() bool {
 	return fieldsOfString[1].Of(hollowcast.Record(r)).Bool()
+}
+
+// HasClass tells whether the field "class" has a value.
+func (r String) HasClass() bool {
+	return !fieldsOfString[1].Of(hollowcast.Record(r)).IsNull()
 }
 
 // T reads the field "t".
@@ -1303,14 +1443,29 @@ func (r String) T() hollowcast.UUID {
 	return fieldsOfString[2].Of(hollowcast.Record(r)).UUID()
 }
 
+// HasT tells whether the field "t" has a value.
+func (r String) HasT() bool {
+	return !fieldsOfString[2].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Ok reads the field "ok".
 func (r String) Ok() time.Time {
 	return fieldsOfString[3].Of(hollowcast.Record(r)).Time()
 }
 
+// HasOk tells whether the field "ok" has a value.
+func (r String) HasOk() bool {
+	return !fieldsOfString[3].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Table reads the field "table".
 func (r String) Table() hollowcast.Decimal {
 	return fieldsOfString[4].Of(hollowcast.Record(r)).Decimal()
+}
+
+// HasTable tells whether the field "table" has a value.
+func (r String) HasTable() bool {
+	return !fieldsOfString[4].Of(hollowcast.Record(r)).IsNull()
 }
 
 // InTime reads the field "in.time".
@@ -1328,9 +1483,19 @@ func (r String) Found() time.Duration {
 	return fieldsOfString[6].Of(hollowcast.Record(r)).Duration()
 }
 
+// HasFound tells whether the field "found" has a value.
+func (r String) HasFound() bool {
+	return !fieldsOfString[6].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Record reads the field "record".
 func (r String) Record() hollowcast.Decimal {
 	return fieldsOfString[7].Of(hollowcast.Record(r)).Decimal()
+}
+
+// HasRecord tells whether the field "record" has a value.
+func (r String) HasRecord() bool {
+	return !fieldsOfString[7].Of(hollowcast.Record(r)).IsNull()
 }
 
 // RecordFloat reads the field "record" as the nearest float, and does not allocate.
@@ -1343,14 +1508,29 @@ func (r String) Java() []byte {
 	return fieldsOfString[8].Of(hollowcast.Record(r)).Bytes()
 }
 
+// HasJava tells whether the field "java" has a value.
+func (r String) HasJava() bool {
+	return !fieldsOfString[8].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Hollowcast reads the field "hollowcast".
 func (r String) Hollowcast() uint64 {
 	return fieldsOfString[9].Of(hollowcast.Record(r)).Uint()
 }
 
+// HasHollowcast tells whether the field "hollowcast" has a value.
+func (r String) HasHollowcast() bool {
+	return !fieldsOfString[9].Of(hollowcast.Record(r)).IsNull()
+}
+
 // Data reads the field "data".
 func (r String) Data() []byte {
 	return fieldsOfString[10].Of(hollowcast.Record(r)).Bytes()
+}
+
+// HasData tells whether the field "data" has a value.
+func (r String) HasData() bool {
+	return !fieldsOfString[10].Of(hollowcast.Record(r)).IsNull()
 }
 
 // AppendData appends the field "data" to a buffer.

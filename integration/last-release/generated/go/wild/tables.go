@@ -71,6 +71,11 @@ func (r Wild) ID() string {
 	return fieldsOfWild[0].Of(hollowcast.Record(r)).Text()
 }
 
+// HasID tells whether the field "id" has a value.
+func (r Wild) HasID() bool {
+	return !fieldsOfWild[0].Of(hollowcast.Record(r)).IsNull()
+}
+
 // AppendID_ appends the field "id" to a buffer.
 func (r Wild) AppendID_(buffer []byte) []byte {
 	return fieldsOfWild[0].Of(hollowcast.Record(r)).AppendTo(buffer)

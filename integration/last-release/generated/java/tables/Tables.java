@@ -100,6 +100,11 @@ public final class Tables {
             return hollowcast.Decoder.TEXT.read(struct, ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "id" has a value. */
+        public boolean hasId() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Reads the field "ID". */
         public java.lang.Long idAlt() {
             return struct.isNull(ALL_FIELDS[1]) ? null : struct.getLong(ALL_FIELDS[1]);

@@ -289,6 +289,10 @@ export const Item: hollowcast.Shape<Item, hollowcast.Int64> = {
     "odd.k.value.left": "Bool",
     "odd.k.value.right": "Bool",
   },
+  references: {
+    "state": "State",
+    "sales": "Sale",
+  },
 };
 
 /** Finds what the field "state" refers to. */

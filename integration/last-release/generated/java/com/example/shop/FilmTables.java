@@ -170,6 +170,11 @@ public final class FilmTables {
             return hollowcast.Decoder.of(java.net.InetAddress.class).read(struct, ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "ip" has a value. */
+        public boolean hasIp() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Reads the field "net". */
         public java.lang.String net() {
             return hollowcast.Decoder.TEXT.read(struct, ALL_FIELDS[1]);
@@ -203,6 +208,11 @@ public final class FilmTables {
         /** Reads the field "id". */
         public long id() {
             return struct.getLong(ALL_FIELDS[0]);
+        }
+
+        /** Tells whether the field "id" has a value. */
+        public boolean hasId() {
+            return !struct.isNull(ALL_FIELDS[0]);
         }
 
         /** Reads the field "titles". */
@@ -260,9 +270,19 @@ public final class FilmTables {
             return struct.getBoolean(ALL_FIELDS[6]);
         }
 
+        /** Tells whether the field "treesAsMap" has a value. */
+        public boolean hasTreesAsMap() {
+            return !struct.isNull(ALL_FIELDS[6]);
+        }
+
         /** Reads the field "equal". */
         public boolean equal() {
             return struct.getBoolean(ALL_FIELDS[7]);
+        }
+
+        /** Tells whether the field "equal" has a value. */
+        public boolean hasEqual() {
+            return !struct.isNull(ALL_FIELDS[7]);
         }
 
         /** Reads the field "days". */
@@ -343,6 +363,11 @@ public final class FilmTables {
         /** Reads the field "width". */
         public int width() {
             return struct.getInt(ALL_FIELDS[0]);
+        }
+
+        /** Tells whether the field "width" has a value. */
+        public boolean hasWidth() {
+            return !struct.isNull(ALL_FIELDS[0]);
         }
 
         @java.lang.Override
@@ -428,6 +453,11 @@ public final class FilmTables {
         /** Reads the field "key". */
         public int key() {
             return struct.getInt(ALL_FIELDS[0]);
+        }
+
+        /** Tells whether the field "key" has a value. */
+        public boolean hasKey() {
+            return !struct.isNull(ALL_FIELDS[0]);
         }
 
         /** Reads the field "value". */

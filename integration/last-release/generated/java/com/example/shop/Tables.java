@@ -370,6 +370,11 @@ public final class Tables {
             return struct.getBoolean(ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "x" has a value. */
+        public boolean hasX() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
         @com.fasterxml.jackson.annotation.JsonValue
         public java.lang.Object jsonValue() {
@@ -417,6 +422,11 @@ public final class Tables {
             return struct.getLong(ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "id" has a value. */
+        public boolean hasId() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Reads the field "the %22title%22 %2A%2F %60%5Cu000a". */
         public java.lang.String title() {
             return hollowcast.Decoder.TEXT.read(struct, ALL_FIELDS[1]);
@@ -432,9 +442,19 @@ public final class Tables {
             return (byte) struct.getInt(ALL_FIELDS[2]);
         }
 
+        /** Tells whether the field "tiny" has a value. */
+        public boolean hasTiny() {
+            return !struct.isNull(ALL_FIELDS[2]);
+        }
+
         /** Reads the field "huge", which is unsigned. */
         public long huge() {
             return struct.getLong(ALL_FIELDS[3]);
+        }
+
+        /** Tells whether the field "huge" has a value. */
+        public boolean hasHuge() {
+            return !struct.isNull(ALL_FIELDS[3]);
         }
 
         /** Reads the field "ratio". */
@@ -442,9 +462,19 @@ public final class Tables {
             return (float) struct.getDouble(ALL_FIELDS[4]);
         }
 
+        /** Tells whether the field "ratio" has a value. */
+        public boolean hasRatio() {
+            return !struct.isNull(ALL_FIELDS[4]);
+        }
+
         /** Reads the field "flag". */
         public boolean flag() {
             return struct.getBoolean(ALL_FIELDS[5]);
+        }
+
+        /** Tells whether the field "flag" has a value. */
+        public boolean hasFlag() {
+            return !struct.isNull(ALL_FIELDS[5]);
         }
 
         /** Reads the field "blob". */
@@ -460,6 +490,11 @@ public final class Tables {
         /** Reads the field "kind". */
         public Kind kind() {
             return Kind.BY_NAME.read(struct, ALL_FIELDS[7]);
+        }
+
+        /** Tells whether the field "kind" has a value. */
+        public boolean hasKind() {
+            return !struct.isNull(ALL_FIELDS[7]);
         }
 
         /** Reads the field "motto". */
@@ -492,9 +527,19 @@ public final class Tables {
             return struct.getInt(ALL_FIELDS[10]);
         }
 
+        /** Tells whether the field "size.width" has a value. */
+        public boolean hasSizeWidth() {
+            return !struct.isNull(ALL_FIELDS[10]);
+        }
+
         /** Reads the field "size.depth". */
         public short sizeDepth() {
             return (short) struct.getInt(ALL_FIELDS[11]);
+        }
+
+        /** Tells whether the field "size.depth" has a value. */
+        public boolean hasSizeDepth() {
+            return !struct.isNull(ALL_FIELDS[11]);
         }
 
         /** Tells whether the field "shape.dot" has a value. */
@@ -677,9 +722,19 @@ public final class Tables {
             return hollowcast.Decoder.of(java.time.Duration.class).read(struct, ALL_FIELDS[28]);
         }
 
+        /** Tells whether the field "took" has a value. */
+        public boolean hasTook() {
+            return !struct.isNull(ALL_FIELDS[28]);
+        }
+
         /** Reads the field "price". */
         public java.math.BigDecimal price() {
             return hollowcast.Decoder.of(java.math.BigDecimal.class).read(struct, ALL_FIELDS[29]);
+        }
+
+        /** Tells whether the field "price" has a value. */
+        public boolean hasPrice() {
+            return !struct.isNull(ALL_FIELDS[29]);
         }
 
         /** Reads the field "total". */
@@ -737,9 +792,19 @@ public final class Tables {
             return (short) struct.getInt(ALL_FIELDS[35]);
         }
 
+        /** Tells whether the field "narrow" has a value. */
+        public boolean hasNarrow() {
+            return !struct.isNull(ALL_FIELDS[35]);
+        }
+
         /** Reads the field "single". */
         public float single() {
             return (float) struct.getDouble(ALL_FIELDS[36]);
+        }
+
+        /** Tells whether the field "single" has a value. */
+        public boolean hasSingle() {
+            return !struct.isNull(ALL_FIELDS[36]);
         }
 
         /** Reads the field "notes". */
@@ -801,6 +866,11 @@ public final class Tables {
         /** Reads the field "value". */
         public long value() {
             return struct.getLong(ALL_FIELDS[1]);
+        }
+
+        /** Tells whether the field "value" has a value. */
+        public boolean hasValue() {
+            return !struct.isNull(ALL_FIELDS[1]);
         }
 
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
@@ -870,6 +940,11 @@ public final class Tables {
             return struct.getInt(ALL_FIELDS[1]);
         }
 
+        /** Tells whether the field "day" has a value. */
+        public boolean hasDay() {
+            return !struct.isNull(ALL_FIELDS[1]);
+        }
+
         /** Reads the field "shop". */
         public java.lang.String shop() {
             return hollowcast.Decoder.TEXT.read(struct, ALL_FIELDS[2]);
@@ -901,6 +976,11 @@ public final class Tables {
             return struct.getBoolean(ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "x" has a value. */
+        public boolean hasX() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
         @com.fasterxml.jackson.annotation.JsonValue
         public java.lang.Object jsonValue() {
@@ -920,6 +1000,11 @@ public final class Tables {
         /** Reads the field "x". */
         public boolean x() {
             return struct.getBoolean(ALL_FIELDS[0]);
+        }
+
+        /** Tells whether the field "x" has a value. */
+        public boolean hasX() {
+            return !struct.isNull(ALL_FIELDS[0]);
         }
 
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
@@ -943,6 +1028,11 @@ public final class Tables {
             return struct.getBoolean(ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "x" has a value. */
+        public boolean hasX() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
         @com.fasterxml.jackson.annotation.JsonValue
         public java.lang.Object jsonValue() {
@@ -962,6 +1052,11 @@ public final class Tables {
         /** Reads the field "x". */
         public boolean x() {
             return struct.getBoolean(ALL_FIELDS[0]);
+        }
+
+        /** Tells whether the field "x" has a value. */
+        public boolean hasX() {
+            return !struct.isNull(ALL_FIELDS[0]);
         }
 
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
@@ -1131,9 +1226,19 @@ public final class Tables {
             return struct.getBoolean(ALL_FIELDS[1]);
         }
 
+        /** Tells whether the field "value.left" has a value. */
+        public boolean hasValueLeft() {
+            return !struct.isNull(ALL_FIELDS[1]);
+        }
+
         /** Reads the field "value.right". */
         public boolean valueRight() {
             return struct.getBoolean(ALL_FIELDS[2]);
+        }
+
+        /** Tells whether the field "value.right" has a value. */
+        public boolean hasValueRight() {
+            return !struct.isNull(ALL_FIELDS[2]);
         }
 
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
@@ -1157,6 +1262,11 @@ public final class Tables {
             return struct.getBoolean(ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "x" has a value. */
+        public boolean hasX() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
         @com.fasterxml.jackson.annotation.JsonValue
         public java.lang.Object jsonValue() {
@@ -1178,14 +1288,29 @@ public final class Tables {
             return hollowcast.Decoder.TEXT.read(struct, ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "shop" has a value. */
+        public boolean hasShop() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Reads the field "day". */
         public int day() {
             return struct.getInt(ALL_FIELDS[1]);
         }
 
+        /** Tells whether the field "day" has a value. */
+        public boolean hasDay() {
+            return !struct.isNull(ALL_FIELDS[1]);
+        }
+
         /** Reads the field "amount". */
         public int amount() {
             return struct.getInt(ALL_FIELDS[2]);
+        }
+
+        /** Tells whether the field "amount" has a value. */
+        public boolean hasAmount() {
+            return !struct.isNull(ALL_FIELDS[2]);
         }
 
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
@@ -1209,6 +1334,11 @@ public final class Tables {
             return hollowcast.Decoder.TEXT.read(struct, ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "code" has a value. */
+        public boolean hasCode() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
         @com.fasterxml.jackson.annotation.JsonValue
         public java.lang.Object jsonValue() {
@@ -1230,9 +1360,19 @@ public final class Tables {
             return Kind.BY_NAME.read(struct, ALL_FIELDS[0]);
         }
 
+        /** Tells whether the field "type" has a value. */
+        public boolean hasType() {
+            return !struct.isNull(ALL_FIELDS[0]);
+        }
+
         /** Reads the field "class". */
         public boolean class_() {
             return struct.getBoolean(ALL_FIELDS[1]);
+        }
+
+        /** Tells whether the field "class" has a value. */
+        public boolean hasClass() {
+            return !struct.isNull(ALL_FIELDS[1]);
         }
 
         /** Reads the field "t". */
@@ -1240,14 +1380,29 @@ public final class Tables {
             return hollowcast.Decoder.of(java.util.UUID.class).read(struct, ALL_FIELDS[2]);
         }
 
+        /** Tells whether the field "t" has a value. */
+        public boolean hasT() {
+            return !struct.isNull(ALL_FIELDS[2]);
+        }
+
         /** Reads the field "ok". */
         public java.time.Instant ok() {
             return hollowcast.Decoder.of(java.time.Instant.class).read(struct, ALL_FIELDS[3]);
         }
 
+        /** Tells whether the field "ok" has a value. */
+        public boolean hasOk() {
+            return !struct.isNull(ALL_FIELDS[3]);
+        }
+
         /** Reads the field "table". */
         public java.math.BigDecimal table() {
             return hollowcast.Decoder.of(java.math.BigDecimal.class).read(struct, ALL_FIELDS[4]);
+        }
+
+        /** Tells whether the field "table" has a value. */
+        public boolean hasTable() {
+            return !struct.isNull(ALL_FIELDS[4]);
         }
 
         /** Reads the field "in.time". */
@@ -1265,9 +1420,19 @@ public final class Tables {
             return hollowcast.Decoder.of(java.time.Duration.class).read(struct, ALL_FIELDS[6]);
         }
 
+        /** Tells whether the field "found" has a value. */
+        public boolean hasFound() {
+            return !struct.isNull(ALL_FIELDS[6]);
+        }
+
         /** Reads the field "record". */
         public java.math.BigDecimal record() {
             return hollowcast.Decoder.of(java.math.BigDecimal.class).read(struct, ALL_FIELDS[7]);
+        }
+
+        /** Tells whether the field "record" has a value. */
+        public boolean hasRecord() {
+            return !struct.isNull(ALL_FIELDS[7]);
         }
 
         /** Reads the field "java". */
@@ -1275,14 +1440,29 @@ public final class Tables {
             return hollowcast.Decoder.of(byte[].class).read(struct, ALL_FIELDS[8]);
         }
 
+        /** Tells whether the field "java" has a value. */
+        public boolean hasJava() {
+            return !struct.isNull(ALL_FIELDS[8]);
+        }
+
         /** Reads the field "hollowcast", which is unsigned. */
         public long hollowcast() {
             return struct.getLong(ALL_FIELDS[9]);
         }
 
+        /** Tells whether the field "hollowcast" has a value. */
+        public boolean hasHollowcast() {
+            return !struct.isNull(ALL_FIELDS[9]);
+        }
+
         /** Reads the field "data". */
         public byte[] data() {
             return hollowcast.Decoder.of(byte[].class).read(struct, ALL_FIELDS[10]);
+        }
+
+        /** Tells whether the field "data" has a value. */
+        public boolean hasData() {
+            return !struct.isNull(ALL_FIELDS[10]);
         }
 
         /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
