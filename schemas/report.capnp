@@ -31,7 +31,7 @@ struct Report {
   unconfirmedMs @16 :UInt64;
   # The time since the log last showed the served version as the consumer's target. 0 if it is not reported.
   readsPackedSnapshots @17 :Bool;
-  # Whether the consumer can read packed snapshots.
+  # Unused: every consumer can read packed snapshots.
   neededFields @18 :Text;
   # The fields that a version must populate for the consumer to accept it, in the form of namedFields. Null for none.
   presentFields @19 :Text;

@@ -41,8 +41,7 @@ type options struct {
 
 func newOptions(url string, given []Option) *options {
 	all := &options{
-		hello: "hello 1\nreleases\nknows addresses\nknows unfilled\n" + lines.Format("knows", cellsFeature) +
-			lines.Format("dataset", url) + lines.Format("program", build()),
+		hello:   "hello 1\n" + lines.Format("dataset", url) + lines.Format("program", build()),
 		socket:  os.Getenv("HOLLOWCAST_AGENT"),
 		program: cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast"),
 		tick:    time.Second,

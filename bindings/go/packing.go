@@ -30,7 +30,6 @@ func (c *Consumer) Packing() (packing string) {
 
 // choosePacking reads the variable here, because a sidecar has other variables than this program.
 func (o *options) choosePacking() error {
-	o.hello += lines.Format("knows", packedRowsFeature)
 	switch value := os.Getenv("HOLLOWCAST_PACKED"); {
 	case o.packed != nil && *o.packed:
 		o.hello += lines.Format("needs", packedRowsFeature) + "packed yes\n"

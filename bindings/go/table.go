@@ -42,7 +42,7 @@ type Table struct {
 	// The rows are numbered through all parts. firstRows has the first number of each part, and rows the next one.
 	firstRows []int
 	rows      int
-	// fingerprint stands for the stored records. An agent of release 0.2.4 sends none.
+	// fingerprint stands for the stored records. It is empty if the view has none.
 	fingerprint string
 }
 

@@ -117,8 +117,6 @@ impl Report {
         root.set_trouble_attempt(details.trouble_attempt.map_or(0, |attempt| attempt.0));
         root.set_pace_ms(details.pace.map_or(0, |pace| pace.as_millis().try_into().unwrap_or(u64::MAX)));
         root.set_unconfirmed_ms(details.unconfirmed.as_millis().try_into().unwrap_or(u64::MAX));
-        // Without it, a writer of release 0.2.4 calls this consumer too old.
-        root.set_reads_packed_snapshots(true);
         if let Some(dataset) = self.dataset {
             root.set_dataset(&dataset.0);
         }

@@ -31,9 +31,7 @@ pub(crate) async fn read(dataset: &Dataset, id: DatasetId) -> Result<Omissions> 
 
 /// Stores the copy, unless the store has the same.
 pub(crate) async fn write(dataset: &Dataset, id: DatasetId, omissions: &Omissions) -> Result<()> {
-    // Release 0.2.4 takes a copy without the last two members for damaged.
-    let copy =
-        json!({"dataset": id.to_string(), "columns": omissions.columns.0, "dropped": {}, "unseen": {}});
+    let copy = json!({"dataset": id.to_string(), "columns": omissions.columns.0});
     let (path, bytes) = (dataset.path_of(NAME), Bytes::from(copy.to_string()));
     if !dataset.find_at(&path, LIMIT).await.is_ok_and(|stored| stored.as_ref() == Some(&bytes)) {
         dataset.put_mirrored(&path, bytes).await?;

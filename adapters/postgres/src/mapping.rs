@@ -18,9 +18,9 @@ use crate::encoder::{Cell, Encoder};
 use crate::field_type::{FieldType, is_pointer};
 use crate::{invalid, switches};
 
-/// Lists the fields without a column, separated by commas. Stored versions may have only this list, and release 0.2.4
-/// reads it too.
-pub(crate) const MISSING_TAG: &str = "postgres.missing";
+/// Lists the fields without a column, separated by commas. It is only read: some stored versions have this tag in place
+/// of the list of unfilled fields.
+const MISSING_TAG: &str = "postgres.missing";
 
 /// A schema, and an encoder for each table of the catalogue.
 pub(crate) struct Mapping {

@@ -28,7 +28,7 @@ use crate::database::{Database, Purpose};
 use crate::encoder::{Cell, Encoder};
 use crate::guard::{Guard, SlotMetrics};
 use crate::hazards;
-use crate::mapping::{MISSING_TAG, Mapping};
+use crate::mapping::Mapping;
 use crate::marked::{self, Marked, Pings};
 use crate::new_slot::NewSlot;
 use crate::position::{LastChange, Position};
@@ -42,8 +42,6 @@ const POSITION_TAG: &str = "postgres.position";
 const LAST_CHANGE_TAG: &str = "postgres.last_change";
 const CATALOGUE_TAG: &str = "postgres.catalogue";
 const DATABASE_TAG: &str = "postgres.database";
-/// The longest value of a tag.
-const TAG_BYTES: usize = 4096;
 /// The time after which the catalogue is read although no version is due.
 const CATALOGUE_EVERY: Duration = Duration::from_secs(5);
 /// A thread encodes at least this many rows of a page.
@@ -218,16 +216,14 @@ impl ChangeSource for PostgresSource {
         };
         let (schema, catalogue) = (mapping.schema.clone(), Arc::clone(&tables.catalogue));
         let fill_tags = mapping.fill_tags.clone();
-        let missing = Some(Vec::from_iter(mapping.lacking.names()).join(","))
-            .filter(|list| (1..=TAG_BYTES).contains(&list.len()));
         let tags = [
             (POSITION_TAG, position.to_string()),
             (CATALOGUE_TAG, self.stamp(&catalogue)),
             (DATABASE_TAG, self.admitted.1.clone()),
         ];
-        let tags = tags.into_iter().chain(missing.map(|list| (MISSING_TAG, list)));
         let is_last_known = *position != position.copied_at(position.lsn);
-        let tags = tags.chain(is_last_known.then(|| (LAST_CHANGE_TAG, position.last.to_string())));
+        let tags =
+            tags.into_iter().chain(is_last_known.then(|| (LAST_CHANGE_TAG, position.last.to_string())));
         Ok(Description {
             schema,
             tags: tags.map(|(name, value)| (name.to_owned(), value)).chain(fill_tags).collect(),

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::time::{Duration, SystemTime};
 
 use hollowcast::dynamic::RecordBuilder;
+use hollowcast::internal::prelude::*;
 use hollowcast::producer::distributed::{Driver, Estimate, Progression, Task, TaskOptions};
 use hollowcast::producer::{CycleOptions, Memory, ProducerBuilder, Writer};
 use hollowcast::schema::{DeclaredType, DefaultValue, MemberDeclaration, SchemaDeclaration};
@@ -65,7 +66,9 @@ fn add(writer: &Writer, name: &str, records: &[Vec<u64>]) -> Result<()> {
 }
 
 async fn drive(publisher: &Publisher, dataset: &Dataset) -> Result<Driver> {
-    Box::pin(publisher.drive(builder(dataset), |_| Ok(schema()))).await
+    let mut standby = publisher.stand_by(builder(dataset))?;
+    Driver::load_outline(&mut standby).await?;
+    Box::pin(Driver::claim(standby)).await
 }
 
 async fn in_tasks(publisher: &Publisher, items: &[Vec<u64>]) -> Result<u64> {
@@ -116,8 +119,9 @@ async fn what_cannot_be_checked_is_refused_before_any_task() {
     }
     let mut fed = CycleOptions::default();
     mark_fed(&mut fed.tags, "PostgreSQL");
-    let refused =
-        drive(&publisher(Checks::default(), "{}"), &first_version(fed).await).await.map(drop).unwrap_err();
+    let (publisher, dataset) = (publisher(Checks::default(), "{}"), first_version(fed).await);
+    let driver = publisher.drive_next(builder(&dataset), |_, _| panic!("no frame is read"));
+    let refused = Box::pin(driver).await.map(drop).unwrap_err();
     assert!(refused.to_string().contains("PostgreSQL feeds this dataset"), "{refused}");
 }
 

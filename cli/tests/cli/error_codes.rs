@@ -44,6 +44,5 @@ fn errors_have_codes() {
 fn other_refusals_print_no_json() {
     let broken = publish(&published(), "field price Text optional\n");
     broken.fails(3, &["--accept-break"]);
-    // The producer for Go of release 0.2.4 would take any output for a refusal by checks.
     assert_eq!(broken.stdout, "");
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use futures::future::BoxFuture;
 use hollowcast::environment::{Clock, Environment};
 use hollowcast::internal::loader::{Chain, VersionName};
+use hollowcast::internal::producer::Remembered;
 use hollowcast::producer::{CycleOptions, Memory};
 use hollowcast::{Dataset, Producer, Schema, Store, Version};
 use hollowcast_records::ingest::Source;
@@ -55,7 +56,7 @@ async fn publish_at(dataset: Dataset, hours: impl IntoIterator<Item = u64>) {
         let value =
             Source::spooled("items.csv", &mut format!("id,n\na,{version}\n").as_bytes(), None).unwrap();
         let input = Input { sources: vec![Typed { type_name: None, value }], deletes: Vec::new() };
-        let records = publisher.prepare(input, None).unwrap();
+        let records = publisher.prepare_next(input, None, &Remembered::default()).unwrap();
         Box::pin(records.publish(&mut producer, CycleOptions::default(), &())).await.unwrap();
     }
     producer.stop().await;

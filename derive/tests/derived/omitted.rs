@@ -101,7 +101,10 @@ async fn a_distributed_build_is_refused_by_its_schema() -> Result<()> {
     let (fixture, other) = (omitting("value").await?, Fixture::new());
     other.publish().all(&items([5_u32])).await?;
     let schema = hollowcast::Schema::clone(other.consumer().start().await?.read().schema());
-    let mut driver = Box::pin(Driver::start_with(fixture.producer().stand_by()?, |_| Ok(schema))).await?;
+    let mut standby = fixture.producer().stand_by()?;
+    standby.set_schema(schema);
+    Driver::load_outline(&mut standby).await?;
+    let mut driver = Box::pin(Driver::claim(standby)).await?;
     let refused = driver.plan(CycleOptions::default(), &[Estimate::new("Item", 1, 8)]).await;
     assert_refused(refused.map_err(without_flags), &["omits the column value of Item"]);
     Ok(())

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Component, Path};
 
 use anyhow::{Result, bail, ensure};
+use hollowcast::internal::producer::Remembered;
 use hollowcast_records::ingest::Source;
 use hollowcast_records::internal::FileSearch;
 use hollowcast_records::publication::{Input, InputOptions, Publisher, Rules, Typed};
@@ -76,7 +77,8 @@ fn plain_options() -> InputOptions {
 /// Finds the schema of the files, and converts them to records.
 fn prepare(publisher: Publisher, open: impl Fn() -> Result<Vec<Typed<Source>>> + Send) -> Result<()> {
     hollowcast::internal::workers::on_one_thread(move || {
-        let records = publisher.prepare(Input { sources: open()?, deletes: Vec::new() }, None)?;
+        let input = Input { sources: open()?, deletes: Vec::new() };
+        let records = publisher.prepare_next(input, None, &Remembered::default())?;
         let sources: Vec<_> = open()?.into_iter().map(|source| source.value).collect();
         convert(&sources, records.schema())
     })

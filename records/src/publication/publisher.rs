@@ -23,9 +23,6 @@ use super::{
 /// For one version, [`Publisher::draft`] stands by, loads the newest version, refuses a dataset that is fed, and prepares the files. [`Draft::publish`]
 /// then claims the dataset, publishes, and releases it.
 ///
-/// A service keeps its claim, so it takes the steps one by one: [`Publisher::stand_by`], [`Publisher::refuse_fed`] before and after its claim, and for
-/// each version [`Publisher::prepare`] and [`Records::publish`].
-///
 /// ```no_run
 /// # async fn example(dataset: hollowcast::Dataset, files: hollowcast_records::publication::Input) -> hollowcast::Result<()> {
 /// use hollowcast::producer::CycleOptions;
@@ -197,24 +194,6 @@ impl Publisher {
         Ok(Draft { standby, records, progress: Arc::clone(&self.progress) })
     }
 
-    /// Claims the dataset for a [distributed build](hollowcast::producer::distributed), whose tasks get their rules from [`Rules::of_plan`].
-    ///
-    /// Before the claim, `schema` gets the newest version without its tables, if there is one, and returns the schema of the records.
-    ///
-    /// # Errors
-    /// As [`Driver::start`], and `Conflict` if the dataset is fed.
-    pub async fn drive(
-        &self,
-        producer: ProducerBuilder,
-        schema: impl FnOnce(Option<&State>) -> Result<hollowcast::Schema>,
-    ) -> Result<Driver> {
-        let unless_fed = |newest: Option<&State>| {
-            newest.into_iter().try_for_each(|newest| self.refuse_fed(newest))?;
-            schema(newest)
-        };
-        Driver::start_with(self.stand_by(producer)?, unless_fed).await
-    }
-
     /// Creates a producer that has not claimed the dataset yet. It gets the checks, the rules, the takeover policy and the progress of this publisher.
     ///
     /// # Errors
@@ -250,14 +229,6 @@ impl Publisher {
             TakeoverPolicy::TakeOver => Ok(()),
             _ => refuse_fed(newest.tags(), self.fed_advice),
         }
-    }
-
-    /// Finds the schema of the files for the version after `newest`, which is `None` before the first version.
-    ///
-    /// # Errors
-    /// As [`Input::prepare`], and an [`OptionsError`] if a rule or a reference does not fit the schema.
-    pub fn prepare(&self, input: Input, newest: Option<&State>) -> Result<Records> {
-        self.prepare_next(input, newest, &Remembered::default())
     }
 
     /// Refuses rules that do not fit `schema`, and checks that have nothing to check.
@@ -351,7 +322,10 @@ impl Publisher {
         self.complete_draft(standby, newest.as_deref(), records)
     }
 
-    /// Runs [`Publisher::drive`] for frames that have only types, and returns their `records` too.
+    /// Claims the dataset for a [distributed build](hollowcast::producer::distributed), unless it is fed.
+    ///
+    /// Before the claim, `records` gets the newest version without its tables, and describes the frames. The tasks get
+    /// their rules from [`Rules::of_plan`].
     pub async fn drive_next(
         &self,
         producer: ProducerBuilder,
@@ -365,7 +339,10 @@ impl Publisher {
         Ok((Driver::claim(standby).await?, records))
     }
 
-    /// Runs [`Publisher::prepare`] with the losses and omissions that the dataset remembers.
+    /// Finds the schema of the files for the version after `newest`, with the losses and omissions that the dataset remembers.
+    ///
+    /// A service keeps its claim, so it takes the steps one by one: [`Publisher::stand_by`], [`Publisher::refuse_fed`]
+    /// before and after its claim, and for each version this method and [`Records::publish`].
     pub fn prepare_next(
         &self,
         input: Input,
@@ -405,7 +382,7 @@ impl Publisher {
         Ok(records)
     }
 
-    /// Runs [`Publisher::prepare`] for the records and the schema of a version of another dataset.
+    /// Runs [`Publisher::prepare_next`] for the records and the schema of a version of another dataset.
     pub fn prepare_origin(
         &self,
         origin: &Origin,

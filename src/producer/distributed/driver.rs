@@ -24,7 +24,7 @@ use crate::identifiers::TypeId;
 use crate::loader::transfer::RemoteBlob;
 use crate::log::LogEntry;
 use crate::rules::{self, RulesError};
-use crate::schema::{Schema, TypeFilter};
+use crate::schema::TypeFilter;
 use crate::state::State;
 use crate::store::dataset::DatasetInternals;
 use crate::store::objects::DatasetObjects;
@@ -58,9 +58,9 @@ impl Driver {
     /// # Errors
     /// As [`ProducerBuilder::start`], and `Invalid` for a validator that needs the whole state. Only those for counts and removed keys do not.
     pub async fn start(producer: ProducerBuilder) -> Result<Self> {
-        let standby = producer.stand_by()?;
-        let schema = standby.settings.schema.clone();
-        Self::start_with(standby, |_| Ok(schema)).await
+        let mut standby = producer.stand_by()?;
+        Self::load_outline(&mut standby).await?;
+        Self::claim(standby).await
     }
 
     /// The newest log entry that this driver has read or written.
@@ -196,12 +196,6 @@ impl Driver {
 
 /// Methods of [`Driver`] that only Hollowcast's own crates use.
 pub trait DriverInternals: Sized {
-    /// As [`Driver::start`]. Before the claim, `schema` gets the newest version without its tables, and returns the schema of the records.
-    async fn start_with(
-        standby: Standby,
-        schema: impl FnOnce(Option<&State>) -> Result<Schema>,
-    ) -> Result<Self>;
-
     /// The first step of [`Driver::start`]: returns the newest version without its tables.
     async fn load_outline(standby: &mut Standby) -> Result<Option<Arc<State>>>;
 
@@ -213,15 +207,6 @@ pub trait DriverInternals: Sized {
 }
 
 impl DriverInternals for Driver {
-    async fn start_with(
-        mut standby: Standby,
-        schema: impl FnOnce(Option<&State>) -> Result<Schema>,
-    ) -> Result<Self> {
-        let newest = Self::load_outline(&mut standby).await?;
-        standby.set_schema(schema(newest.as_deref())?);
-        Self::claim(standby).await
-    }
-
     async fn load_outline(standby: &mut Standby) -> Result<Option<Arc<State>>> {
         rules_of(&standby.settings.validators)?;
         standby.loader = standby.loader.clone().with_types(TypeFilter::only::<&str>([]));

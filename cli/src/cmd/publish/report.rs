@@ -106,8 +106,6 @@ pub(super) fn report_refusal(error: &hollowcast::Error) -> Result<()> {
 }
 
 /// Prints a refusal to lose fields as JSON.
-///
-/// Other errors get no JSON, because the producer for Go of release 0.2.4 takes any output with status 3 for a refusal.
 pub(super) fn report_lost_fields(error: &anyhow::Error) -> Result<()> {
     let refusal = error.downcast_ref::<hollowcast::Error>().filter(|error| error.lost_fields().is_some());
     let Some(refusal) = refusal else { return Ok(()) };

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use hollowcast::internal::producer::Remembered;
 use hollowcast::internal::signing::key_pair;
 use hollowcast::producer::CycleOptions;
 use hollowcast::{Dataset, Producer, Schema};
@@ -171,7 +172,9 @@ async fn records_that_were_read_without_an_omission_are_refused() {
     let mut producer = builder.start().await.unwrap();
     let value = Source::spooled("2.csv", &mut "id,price,cost\n1,6,3\n".as_bytes(), None).unwrap();
     let input = Input { sources: vec![Typed { type_name: None, value }], deletes: Vec::new() };
-    let records = Publisher::new(InputOptions::default()).prepare(input, Some(producer.state())).unwrap();
+    let records = Publisher::new(InputOptions::default())
+        .prepare_next(input, Some(producer.state()), &Remembered::default())
+        .unwrap();
     let error = records.publish(&mut producer, CycleOptions::default(), &()).await.unwrap_err();
     assert!(error.to_string().contains("omits column cost of Item"), "{error}");
 }

@@ -123,7 +123,7 @@ impl From<VoteRequest<Types>> for proto::VoteRequest {
     fn from(request: VoteRequest<Types>) -> Self {
         let (vote, last) = (Some(request.vote.into()), request.last_log_id.map(EntryId::from));
         let transfer_from = request.leadership_transfer_from.map(proto::Vote::from);
-        Self { vote, last, is_transfer: transfer_from.is_some(), transfer_from, ..Self::default() }
+        Self { vote, last, transfer_from, ..Self::default() }
     }
 }
 

@@ -1,6 +1,4 @@
 //! Reports the replicas that are stuck or damaged.
-//!
-//! This is a service of its own, because `status` of release 0.2.4 asks for it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,6 +1,7 @@
 //! Holds disk and wire to the files in `golden/`, because the next release has to read this one's data and run beside it.
 //!
-//! `UPDATE_GOLDEN=1` adds new lines to the files. A line that changes or goes needs a new `FORMAT`.
+//! `UPDATE_GOLDEN=1` adds new lines to the files. A line that changes or goes needs a new `FORMAT`, unless it is
+//! a field on the wire that the last release does not read.
 
 use std::collections::BTreeSet;
 

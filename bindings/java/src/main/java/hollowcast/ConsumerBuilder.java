@@ -17,8 +17,7 @@ import java.util.stream.Stream;
 /** The options of a {@link Consumer}. Checks and listeners run on the consumer's thread, and delay the next version. */
 public final class ConsumerBuilder {
     Converters converters = Converters.NONE;
-    private final StringBuilder hello =
-            new StringBuilder("hello 1\nknows addresses\nknows unfilled\nknows " + CellRun.FEATURE + "\n");
+    private final StringBuilder hello = new StringBuilder("hello 1\n");
     private final List<Consumer.Check> checks = new ArrayList<>();
     private final List<BiConsumer<State, State>> changeListeners = new ArrayList<>();
     private final List<java.util.function.Consumer<HollowcastException>> failureListeners = new ArrayList<>();
@@ -36,7 +35,7 @@ public final class ConsumerBuilder {
     private boolean forcesCollections = true;
 
     ConsumerBuilder(String url) {
-        say("dataset", url).say("program", Programs.build()).say("releases");
+        say("dataset", url).say("program", Programs.build());
         // A sidecar has other variables than this program.
         Map.of("ring", "HOLLOWCAST_RING", "host", "HOLLOWCAST_HOST").forEach((verb, name) -> {
             if (Programs.variable(name) != null) {
@@ -357,7 +356,7 @@ public final class ConsumerBuilder {
             }
             all.addAll(List.of(Programs.STATE_DIR, stateDirectory));
         }
-        String lines = hello + metricsLine + Line.format("knows", ViewReader.PACKED_ROWS) + packedLines();
+        String lines = hello + metricsLine + packedLines();
         var classes = new ClassReader(converters, likeHollow, new FieldWatch());
         return new Consumer(new Follower.Options(lines, pinned, hasName, hasPart, socket, program, all,
                 List.copyOf(checks), List.copyOf(derivations.values()), List.copyOf(changeListeners),
