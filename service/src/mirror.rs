@@ -112,7 +112,9 @@ impl MirrorMetrics {
         self.failing.with_label_values(&labels).set(result.is_err().into());
         self.refusing.with_label_values(&labels).set(result.as_ref().is_err_and(is_refusal).into());
         let Ok(report) = result else { return };
-        status.0 = report.confirmed_at;
+        if report.is_complete {
+            status.0 = report.confirmed_at;
+        }
         self.version.with_label_values(&labels).set(report.entry.latest_version().0 as f64);
         self.entry.with_label_values(&labels).set(report.entry.sequence.0 as f64);
         self.copied.with_label_values(&labels).inc_by(report.bytes);

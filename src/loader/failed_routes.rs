@@ -12,7 +12,8 @@ pub(super) struct FailedRoutes {
     reports: Vec<RouteFailure>,
     /// The most telling error of the routes that were tried.
     of_tried: Option<Error>,
-    /// The error of the last route that was not tried, because it has a blob that is known to be damaged.
+    /// The error of the last route that was not tried, because it has a blob that is known to be damaged or is yet
+    /// to be mirrored.
     of_skipped: Option<Error>,
     /// The routes for which the disk had no room.
     too_large: Vec<(Route, Error)>,
@@ -32,6 +33,11 @@ impl FailedRoutes {
     /// Notes a route that was not tried.
     pub(super) fn add_skipped(&mut self, route: &Route, error: Error) {
         self.reports.push(RouteFailure::new(route, &error));
+        self.of_skipped = Some(error);
+    }
+
+    /// Notes a route whose snapshot a mirror has yet to copy. It is not reported, because nothing is wrong.
+    pub(super) fn add_awaited(&mut self, error: Error) {
         self.of_skipped = Some(error);
     }
 

@@ -66,7 +66,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::format::{BlobReference, MAX_MANIFEST_LENGTH, Manifest, ManifestReference};
 use crate::identifiers::{DatasetId, Fingerprint, Version};
 use crate::identity::variable;
-use crate::log::{LogEntry, Tail};
+use crate::log::{LogEntry, Marker, Tail};
 use crate::progress::{CountedStage, Progress, Stage, Unit};
 use crate::schema::TypeFilter;
 use crate::state::{Indexer, State, Table};
@@ -429,6 +429,9 @@ impl VersionLoader {
                 Err(error) if is_local(&error) => {
                     return Err(self.with_needed_bytes(error, &route, target.version).await);
                 }
+                Err(error) if self.is_not_mirrored_yet(entry, &route, &error).await => {
+                    failed.add_awaited(error)
+                }
                 Err(error) => {
                     with_version(target.version.0, || {
                         tracing::warn!(route = route.name(), %error, "a route to version {} failed", target.version);
@@ -449,6 +452,14 @@ impl VersionLoader {
             }
         }
         Err(self.with_needed_bytes(error, &route, target.version).await)
+    }
+
+    /// Tells whether `route` has failed only because a mirror stores its tail before the snapshot, which is no fault.
+    fn is_not_mirrored_yet(&self, entry: &LogEntry, route: &Route, error: &Error) -> BoxFuture<'_, bool> {
+        let snapshot = entry.snapshots.iter().find(|it| route.blobs().next() == Some(&it.blob()));
+        let may_be_late =
+            error.kind() == ErrorKind::NotFound && snapshot.is_some_and(|it| entry.may_precede(it));
+        async move { may_be_late && Marker::is_mirror(&self.dataset).await.unwrap_or(false) }.boxed()
     }
 
     /// Takes one route from `current` to the version `target` with this manifest. Returns the number of fetched bytes, too.

@@ -47,6 +47,11 @@ impl Marker {
             .ok_or_else(|| LogError::Marker { object: format!("{dataset}/{FOLDER}/{revision:020}") })
     }
 
+    /// Tells whether `dataset` is a mirror that has not been promoted. Over HTTP, only mirrors can be read.
+    pub(crate) async fn is_mirror(dataset: &Dataset) -> Result<bool, LogError> {
+        Ok(dataset.is_web() || Self::read(dataset).await?.is_some_and(|marker| marker.role != Role::Promoted))
+    }
+
     /// Stores `self` as the next revision. Returns `None` if another one was first.
     pub(crate) async fn store(self, dataset: &Dataset) -> Result<Option<Self>, LogError> {
         let next = Self { revision: self.revision.saturating_add(1), ..self };

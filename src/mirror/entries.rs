@@ -6,10 +6,10 @@ use futures::FutureExt;
 use futures::future::try_join_all;
 
 use super::source::Source;
-use super::versions::{Copied, copy_dropped_snapshot, delete};
+use super::versions::{Copied, Missing, copy, delete};
 use crate::error::Result;
 use crate::identifiers::Sequence;
-use crate::log::{LogEntry, StoredEntry, TailObject, numbers_after};
+use crate::log::{LogEntry, SnapshotReference, StoredEntry, TailObject, numbers_after};
 use crate::store::objects::DatasetObjects;
 use crate::store::{Dataset, ObjectName, REQUESTS};
 
@@ -45,7 +45,7 @@ pub(super) async fn delete_between(to: &Dataset, first: Sequence, last: Sequence
 }
 
 /// Copies the entries of kept versions below the tail, for old versions, people, repairs and `verify`. The mirror has those up to `held`, if that is
-/// known. Adds the snapshots that only they name to `copied`.
+/// known. Adds the snapshots that only they name to `copied`, unless those of the tail lead to the same versions.
 pub(super) async fn fill_in(
     source: &Source,
     to: &Dataset,
@@ -61,17 +61,20 @@ pub(super) async fn fill_in(
             all.difference(&present).copied().filter(|number| *number < tail).collect()
         }
     };
-    let floor = source.tail.entry.floor;
-    let mut has_snapshot: BTreeSet<_> =
-        source.tail.entry.snapshots.iter().map(|snapshot| snapshot.version).collect();
+    let (last, mut seen) = (&source.tail.entry, BTreeSet::new());
+    let floor = last.floor;
+    let is_needed = |snapshot: &SnapshotReference| {
+        let is_dropped = last.base_of(snapshot.version).is_some_and(|base| base.version < snapshot.version);
+        is_dropped && (snapshot.begins || last.may_need_dropped_base(snapshot.version))
+    };
     for batch in missing.rchunks(REQUESTS) {
         let reads: Vec<_> = batch.iter().map(|number| read(&source.dataset, *number).boxed()).collect();
         let entries = try_join_all(reads).await?.into_iter().flatten();
         let (old, kept): (Vec<_>, Vec<_>) = entries.partition(|stored| stored.entry.latest_version() < floor);
         // The newest snapshot of an entry leads to its version. It comes first, because a copied entry is not read again.
         for snapshot in kept.iter().rev().filter_map(|stored| stored.entry.snapshots.last()) {
-            if snapshot.version > floor && has_snapshot.insert(snapshot.version) {
-                copy_dropped_snapshot(&source.dataset, to, snapshot, copied).await?;
+            if is_needed(snapshot) && source.vouches_for(snapshot) && seen.insert(snapshot.version) {
+                copied.add(copy(&source.dataset, to, vec![Missing::dropped(*snapshot)], &()).await?);
             }
         }
         let create = |stored: StoredEntry| async move {

@@ -41,8 +41,7 @@ pub async fn divergence(
     let Some(source) = Source::read(source, own.entry.sequence, !source.is_web()).await? else {
         return Ok(None);
     };
-    let is_copy =
-        source.dataset.is_web() || source.marker.is_some_and(|marker| marker.role != Role::Promoted);
+    let is_copy = source.dataset.is_web() || source.is_mirror();
     if source.dataset.is_web() {
         // A web server has only the tail.
         let is_other = source.tail.entry.shares_history(&own.entry) == Some(false);

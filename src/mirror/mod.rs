@@ -1,12 +1,14 @@
 //! Keeps a copy of a dataset in another store, for web caches and for a second region.
 //!
-//! A [`Mirror`] stores the same bytes as its source, so it needs no signing key. It writes an entry only after all that the entry leads to, and
-//! deletes only below the floor of its own tail. Writers refuse the copy until [`promote`] makes it the dataset. `docs/internals/commit-protocol.md`
-//! has the protocol.
+//! A [`Mirror`] stores the same bytes as its source, so it needs no signing key. It writes an entry only after the
+//! objects that a new host needs for each of its versions, and deletes only below the floor of its own tail. Writers
+//! refuse the copy until [`promote`] makes it the dataset. `docs/internals/commit-protocol.md` has the protocol.
 
+mod background;
 mod entries;
 mod error;
 mod freshness;
+mod lack;
 mod promotion;
 mod reports;
 mod round;
@@ -42,6 +44,7 @@ use crate::progress::Progress;
 use crate::store::dataset::DatasetInternals;
 use crate::store::web::WebDataset;
 use crate::store::{Dataset, StoreError};
+use background::Background;
 use error::MirrorError;
 use reports::ReportSweeper;
 use round::{Round, first_marker};
@@ -63,6 +66,8 @@ pub struct Mirror {
     from: Dataset,
     to: Dataset,
     accepts_replaced: bool,
+    follows: bool,
+    background: Arc<Background>,
     is_store_tested: bool,
     progress: Arc<dyn Progress>,
     announcer: Announcer,
@@ -102,6 +107,8 @@ pub struct MirrorReport {
     pub confirmed_at: SystemTime,
     /// Whether the mirror had another tail before.
     pub is_changed: bool,
+    /// Whether the mirror has all that its source has. If not, it is still copying snapshots; see [`Mirror::following`].
+    pub is_complete: bool,
     /// Whether the log was replaced or repaired.
     pub is_replaced: bool,
     /// The number of copied manifests and blobs.
@@ -130,6 +137,8 @@ impl Mirror {
         Ok(Self {
             from: from.clone(),
             accepts_replaced: false,
+            follows: false,
+            background: Arc::default(),
             is_store_tested: false,
             progress: Arc::new(()),
             announcer: Announcer::new(&to),
@@ -151,6 +160,13 @@ impl Mirror {
     #[must_use]
     pub fn accept_replaced(self, accepts_replaced: bool) -> Self {
         Self { accepts_replaced, ..self }
+    }
+
+    /// Lets [`Mirror::copy`] return before it has the snapshots that new hosts can do without, so that they delay no
+    /// later pin. They are copied during the next calls of [`Mirror::wait`] and [`Mirror::copy`].
+    #[must_use]
+    pub fn following(self) -> Self {
+        Self { follows: true, ..self }
     }
 
     /// Listens for announcements of the source on `bus`, and announces the entries of the mirror there.
@@ -183,7 +199,8 @@ impl Mirror {
     /// # Errors
     /// `Fenced` if the mirror was promoted; `Invalid` if it is a dataset of its own; a [refusal](is_refusal) of the source; any error of a store.
     pub fn copy(&mut self) -> BoxFuture<'_, Result<MirrorReport>> {
-        async move {
+        let background = Arc::clone(&self.background);
+        let copy = async move {
             let (mut result, copies_policy) = (Ok(None), self.is_policy_due());
             for _ in 0..ROUNDS {
                 result = self.round().await;
@@ -208,23 +225,30 @@ impl Mirror {
             }
             result
         }
-        .boxed()
+        .boxed();
+        async move { background.beside(copy).await }.boxed()
     }
 
-    /// Waits until the next copy is due: after an announcement, after 10 s without one, or soon after a failure.
+    /// Waits until the next copy is due: after an announcement, after 10 s without one, when a snapshot has been copied,
+    /// or soon after a failure.
     pub async fn wait(&mut self) {
-        let environment = self.from.environment();
+        let (environment, background) = (self.from.environment(), &self.background);
         if let Some(pause) = self.pause.take() {
-            return environment.clock.sleep(environment.jitter(pause)).await;
+            return background.beside(environment.clock.sleep(environment.jitter(pause))).await;
         }
-        environment.clock.sleep(self.to.store().write_interval).await;
+        let is_copying = background.running().is_some();
+        background.beside(environment.clock.sleep(self.to.store().write_interval)).await;
         let watcher = self.watcher.get_or_insert_with(|| {
             let bus = self.bus.as_ref().map(|bus| bus.watcher(&self.from));
             let poll = PollOptions { interval: self.poll, unprompted: CONFIRMATION };
             Mutex::new(announce::watch(&self.from, bus, Some(poll), Duration::ZERO).0)
         });
-        self.announced =
-            watcher.get_mut().next().await.map_or(Sequence(0), |announcement| announcement.sequence);
+        let announcement = tokio::select! {
+            biased;
+            () = background.ended(), if is_copying => None,
+            announcement = watcher.get_mut().next() => announcement,
+        };
+        self.announced = announcement.map_or(Sequence(0), |announcement| announcement.sequence);
     }
 
     fn is_policy_due(&self) -> bool {
@@ -238,7 +262,7 @@ impl Mirror {
         let own = match self.own.find().await.map(Option::<&StoredEntry>::cloned).map_err(crate::Error::from)
         {
             // Without a marker, it may be the only dataset, of which nothing must be deleted.
-            Err(source) if source.kind() == ErrorKind::Corrupt && self.is_mirror().await? => {
+            Err(source) if source.kind() == ErrorKind::Corrupt && Marker::is_mirror(&self.to).await? => {
                 return Err(MirrorError::OwnTail { to: self.to.to_string(), source }.into());
             }
             own => own?,
@@ -292,10 +316,6 @@ impl Mirror {
             ),
             Err(error) => tracing::warn!("cannot test whether {} could be promoted: {error}", self.to),
         }
-    }
-
-    async fn is_mirror(&self) -> Result<bool> {
-        Ok(Marker::read(&self.to).await?.is_some_and(|marker| marker.role != Role::Promoted))
     }
 
     async fn follow(

@@ -70,8 +70,13 @@ pub fn promote_with<'a>(
             signer.repair(last.sequence, Some(above)).await?
         } else {
             let claim = Claim { new_dataset: last.dataset, fences: Some(last.holder) };
+            let (survey, mut base) = (Survey::of(dataset).await?, tail.known().expect("it was read").clone());
+            // Snapshots that had yet to be copied will never come. A repair leaves them out too.
+            base.entry
+                .snapshots
+                .retain(|snapshot| survey.has(&snapshot.blob()) || !last.may_precede(snapshot));
             let mut log = signer.log(dataset, &why)?;
-            let entry = log.append_to(tail.known(), &claim, Some(Sequence(above.0 + 1))).await?;
+            let entry = log.append_to(Some(&base), &claim, Some(Sequence(above.0 + 1))).await?;
             signer.conclude(&mut log, &entry).await;
             entry
         };

@@ -1,10 +1,13 @@
 //! Brings a mirror to one tail of its source. The order of the steps keeps it whole, wherever the process is killed or paused.
 
+use std::mem::take;
+
 use bytes::Bytes;
 
 use super::error::Difference;
+use super::lack::{Held, compare};
 use super::source::{Relation, Source};
-use super::versions::{self, Held};
+use super::versions::{self, Missing};
 use super::{LONGEST_SKIP, Mirror, MirrorReport, entries};
 use crate::environment::milliseconds;
 use crate::error::Result;
@@ -44,9 +47,11 @@ impl Round<'_> {
         let is_unfinished = held.is_none() && self.is_unfinished().await?;
 
         let known = continued.map_or(Version::NONE, LogEntry::latest_version);
-        let forgiven = if mirror.accepts_replaced { tail.entry.latest_version() } else { known };
-        let objects = held.map_or(Held::Listed, Held::Entry);
-        let mut copied = versions::copy(source, to, objects, forgiven, &*mirror.progress).await?;
+        let stored = held.map(|own| mirror.background.stored_of(own));
+        let objects = stored.as_ref().map_or(Held::Listed, Held::Entry);
+        let lack = compare(source, to, objects, known, mirror.accepts_replaced).await?;
+        mirror.background.settle(&tail.entry, &lack.needed).await;
+        let mut copied = versions::copy(&source.dataset, to, lack.needed, &*mirror.progress).await?;
         let new_log = is_unfinished || relation != Relation::Continues;
         let revisions = match is_changed || held.is_none() {
             true => {
@@ -84,17 +89,26 @@ impl Round<'_> {
         self.tell_readers(marker.generation, is_changed || held.is_none()).await?;
         let mut deleted = 0;
         if matches!(relation, Relation::Replaced(Difference::OtherDataset { .. })) {
-            deleted += versions::delete(to, copied.others).await?;
+            deleted += versions::delete(to, lack.others).await?;
         }
         if deletes {
             to.remove_stale_files();
             deleted += versions::delete_old(to, &tail.entry).await?;
         }
+        let (mut later, mut lacking) = (lack.later, lack.awaited);
+        if !mirror.follows {
+            copied.add(versions::copy(&source.dataset, to, take(&mut later), &*mirror.progress).await?);
+        }
+        let is_complete = later.is_empty();
+        lacking.extend(later.iter().filter_map(Missing::snapshot));
+        // The newest one is the one that new hosts want.
+        copied.add(mirror.background.resume([&source.dataset, to], lacking, later.pop()));
         let report = MirrorReport {
             entry: tail.entry.clone(),
             generation: marker.generation,
             confirmed_at: source.confirmed_at,
             is_changed,
+            is_complete,
             is_replaced: relation != Relation::Continues,
             objects: copied.objects,
             bytes: copied.bytes,

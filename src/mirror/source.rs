@@ -10,7 +10,7 @@ use crate::identifiers::Sequence;
 use crate::keys::Keys;
 use crate::loader::Chain;
 use crate::log::signature::Annex;
-use crate::log::{EntryKind, LogEntry, Marker, Role, StoredEntry, Tail, TailObject};
+use crate::log::{EntryKind, LogEntry, Marker, Role, SnapshotReference, StoredEntry, Tail, TailObject};
 use crate::store::Dataset;
 use crate::store::dataset::DatasetInternals;
 
@@ -104,6 +104,16 @@ impl Source {
             return Ok(Some(false));
         }
         Ok(Some(Chain::at(&self.dataset, found.clone()).find(Some(latest.version)).await? == latest))
+    }
+
+    /// Tells whether the source is a mirror itself, and so may name snapshots that it has yet to copy.
+    pub(super) fn is_mirror(&self) -> bool {
+        self.marker.is_some() && !self.was_promoted()
+    }
+
+    /// Tells whether `snapshot` is signed, or there is no trust file.
+    pub(super) fn vouches_for(&self, snapshot: &SnapshotReference) -> bool {
+        self.dataset.digests().is_none_or(|known| known.get(snapshot.hash).is_some())
     }
 
     fn was_promoted(&self) -> bool {

@@ -9,7 +9,7 @@ use super::error::MirrorError;
 use crate::environment::{milliseconds, time_of};
 use crate::error::Result;
 use crate::identifiers::ContentHash;
-use crate::log::{Marker, Role};
+use crate::log::Marker;
 use crate::store::Dataset;
 use crate::store::dataset::DatasetInternals;
 
@@ -75,7 +75,7 @@ impl SourceNoteWriter {
     /// Notes that the source has no log now, unless the mirror was copied from another source or was promoted.
     pub async fn missing(&mut self) -> Result<()> {
         if SourceNote::read(&self.to).await?.is_some_and(|note| note.source == self.source())
-            && Marker::read(&self.to).await?.is_some_and(|marker| marker.role != Role::Promoted)
+            && Marker::is_mirror(&self.to).await?
         {
             self.write(Some(self.from.environment().clock.now())).await?;
         }

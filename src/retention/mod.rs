@@ -247,14 +247,7 @@ impl Retention {
 
 /// Returns a snapshot for the floor that the tail has dropped, if the tail may not lead to `version`.
 async fn nearer_base(chain: &Chain, version: Version) -> Result<Option<SnapshotReference>> {
-    let snapshots = &chain.entry().snapshots;
-    let ([.., below], [above, ..]) =
-        snapshots.split_at(snapshots.partition_point(|it| it.version <= version))
-    else {
-        return Ok(None);
-    };
-    let is_far = above.version.0 - below.version.0 > LogEntry::SNAPSHOT_REACH || above.begins;
-    if below.version == version || !is_far {
+    if !chain.entry().may_need_dropped_base(version) {
         return Ok(None);
     }
     match chain.dropped_base(version).await {

@@ -87,7 +87,7 @@ impl Survey {
         oldest
     }
 
-    fn has(&self, blob: &BlobReference) -> bool {
+    pub(crate) fn has(&self, blob: &BlobReference) -> bool {
         self.lengths.get(&blob.name) == Some(&blob.length)
     }
 }

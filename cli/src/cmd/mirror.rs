@@ -36,9 +36,9 @@ const CONCURRENT_DATASETS: usize = 8;
 
 /// Copy a dataset to another store, for a CDN or disaster recovery
 ///
-/// The mirror has the same bytes as its source, and is a complete dataset at all times. With a trust file, only what is
-/// signed is copied. Writers refuse a mirror until it is promoted. A mirror deletes whatever its source deletes, so it
-/// is not a backup.
+/// The mirror has the same bytes as its source, and a host can start from it at any time. With a trust file, only what
+/// is signed is copied. Writers refuse a mirror until it is promoted. A mirror deletes whatever its source deletes, so
+/// it is not a backup.
 ///
 /// The page docs/mirrors.md in the repository has the steps for the loss of a region.
 #[derive(Args, Debug)]

@@ -193,6 +193,30 @@ mod busy {
 
     #[cfg(feature = "services")]
     #[test]
+    fn a_follower_copies_a_pin_while_it_lacks_a_snapshot() {
+        let (sandbox, both) = (Sandbox::new(), ["data/airports", "copy/airports"]);
+        publish(&sandbox, "Frankfurt");
+        publish(&sandbox, "Rhein-Main");
+        sandbox.run("snapshot", &[]).succeeds();
+        // The copy of a snapshot that is cut short never ends well.
+        let snapshots = fs::read_dir(sandbox.dataset().join("snapshots")).unwrap();
+        fs::write(snapshots.map(|file| file.unwrap().path()).max().unwrap(), "cut").unwrap();
+        let mut command = sandbox.program();
+        command.current_dir(sandbox.folder()).arg("mirror").args(both).args(["--follow", "--poll=50ms"]);
+        let follower = Service::spawn(&sandbox, "mirror", &mut command);
+        follower.logs("a snapshot is still being copied");
+        follower.logs("cannot be copied; trying again");
+
+        sandbox.run("pin", &["1"]).succeeds();
+        follower.logs("no version to copy; a snapshot is still being copied");
+        let found =
+            sandbox.program().current_dir(sandbox.folder()).args(["get", both[1], "EDDF"]).run_to_end();
+        let found = RunResult::from(found).succeeds().stdout;
+        assert!(found.contains("Frankfurt"), "{found}");
+    }
+
+    #[cfg(feature = "services")]
+    #[test]
     fn a_follower_alerts_until_a_person_accepts_the_source_and_ends_with_the_promotion() {
         let (sandbox, both) = (Sandbox::new(), ["data/airports", "copy/airports"]);
         let mut command = sandbox.program();

@@ -30,6 +30,19 @@ impl LogEntry {
         self.snapshots.iter().rfind(|snapshot| snapshot.version <= version).copied()
     }
 
+    /// Tells whether `version` lies in a gap between two snapshots of the entry that deltas may not bridge.
+    pub(crate) fn may_need_dropped_base(&self, version: Version) -> bool {
+        let around = self.snapshots.split_at(self.snapshots.partition_point(|it| it.version <= version));
+        let ([.., below], [above, ..]) = around else { return false };
+        below.version < version && (above.version.0 - below.version.0 > Self::SNAPSHOT_REACH || above.begins)
+    }
+
+    /// Tells whether a mirror may store this entry before `snapshot`. Nothing can stand in for the first snapshot, or for
+    /// that of a break.
+    pub(crate) fn may_precede(&self, snapshot: &SnapshotReference) -> bool {
+        !snapshot.begins && self.snapshots.first() != Some(snapshot)
+    }
+
     /// Adds `base`, which leads to `version`, unless it is deleted or the entry has a nearer one.
     pub(crate) fn with_base(&self, version: Version, base: Option<SnapshotReference>) -> Self {
         let is_nearer = |base: &SnapshotReference| {

@@ -1,5 +1,7 @@
 //! Mirrors that are killed or paused at each of their requests, and sources that go wrong.
 
+mod snapshots;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -125,8 +127,12 @@ async fn kill_at_each_request(source: &Fixture, mirror: &Fixture, accepts: bool,
             let name = served(mirror).await;
             assert!(names.contains(&&*name), "{name} after request {number}");
             // During a replacement, entries of two logs can be neighbours.
-            if !accepts {
-                mirror.verify().await.unwrap_or_else(|error| panic!("after request {number}: {error}"));
+            if !accepts && let Err(error) = mirror.verify().await {
+                // Only the newest snapshot may follow the tail.
+                let newest =
+                    newest_entry(&source.dataset()).await.snapshots.pop().unwrap().name().to_string();
+                let is_late = error.kind() == ErrorKind::NotFound && error.to_string().contains(&newest);
+                assert!(is_late, "after request {number}: {error}");
             }
         }
         let (left, client) = (objects(mirror).await, mirror.store.another_client());
@@ -444,7 +450,7 @@ mod busy {
         restore(&source, &whole).await;
         publish(&source, "three").await;
         let whole = objects(&source).await;
-        for folder in ["manifests", "snapshots", "deltas", "reverse", "log"] {
+        for folder in ["manifests", "deltas", "reverse", "log"] {
             let path = Path::from(source.objects(folder).await.pop().unwrap());
             let cut = whole[&path].slice(..whole[&path].len() - 8);
             source.store.inner().put(&path, cut.into()).await.unwrap();

@@ -4,6 +4,7 @@ mod counting_store;
 mod digests;
 mod distributed;
 mod forgeries;
+mod killed_mirrors;
 mod long_history;
 mod mirrors;
 mod operations;

@@ -67,6 +67,9 @@ impl Judge {
             }
             Ok(tail) => check_whole(store, &tail.entry),
         };
+        if !has_all_snapshots(store) {
+            self.count("mirror: tail before a snapshot");
+        }
         let named = stored(store, &path_of(TailObject::NAME)).as_ref().and_then(TailObject::decode);
         let is_early =
             path.as_ref().ends_with(TailObject::NAME) && named.is_some_and(|named| named.sequence > tail);
@@ -79,10 +82,18 @@ impl Judge {
     }
 }
 
-/// Fails unless the store has the snapshots of `tail`, and the manifests and deltas of its kept versions.
+/// Tells whether the store has each snapshot that its tail names.
+pub(super) fn has_all_snapshots(store: &FaultyStore) -> bool {
+    let tail = last(store, "log").and_then(|(number, bytes)| LogEntry::decode(bytes, number).ok());
+    let mut snapshots = tail.into_iter().flat_map(|tail| tail.entry.snapshots);
+    snapshots.all(|snapshot| stored(store, &path_of(&snapshot.name().to_string())).is_some())
+}
+
+/// Fails unless the store has the manifests and deltas of the kept versions of `tail`, and the snapshots of the versions
+/// that no delta leads to. No run is so long that it needs others.
 fn check_whole(store: &FaultyStore, tail: &LogEntry) -> Result<(), String> {
     let read = |name: &str| stored(store, &path_of(name)).ok_or_else(|| format!("lacks {name}"));
-    for snapshot in &tail.snapshots {
+    for snapshot in tail.snapshots.iter().filter(|it| it.begins || it.version == tail.oldest_version()) {
         read(&snapshot.name().to_string())?;
     }
     let Some(latest) = tail.latest else { return Ok(()) };

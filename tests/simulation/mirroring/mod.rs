@@ -27,7 +27,7 @@ use owner::Owner;
 use processes::Mirrors;
 
 /// The events that the runs of a test must meet.
-pub(crate) const EXPECTED: [&str; 17] = [
+pub(crate) const EXPECTED: [&str; 18] = [
     "cache: absent, but stored",
     "cache: stale tail",
     "consumer: version from a bucket",
@@ -40,6 +40,7 @@ pub(crate) const EXPECTED: [&str; 17] = [
     "mirror: fenced",
     "mirror: log replaced",
     "mirror: source refused",
+    "mirror: tail before a snapshot",
     "mirror: version deleted",
     "mirror: write after the promotion",
     "promotion",
@@ -178,6 +179,13 @@ impl Run {
             }
         }
         for store in [&self.second.to, &self.web.to] {
+            for waited in 0.. {
+                if judge::has_all_snapshots(store) {
+                    break;
+                }
+                assert!(waited < 30, "a snapshot does not arrive within five minutes");
+                sleep(Duration::from_secs(10)).await;
+            }
             let dataset = self.owner.connect(store, &mut self.choices);
             verify(&dataset, VerifyOptions::default())
                 .await

@@ -76,7 +76,7 @@ impl Mirrors {
         };
         let from = self.trust.iter().fold(open("from:", &clients[0]), Dataset::with_trust);
         let mirror = Mirror::new(&from, &open("to:", &clients[1])).unwrap().accept_replaced(accepts_replaced);
-        let task = tokio::spawn(follow(mirror, self.judge.clone(), Arc::clone(&has_copied)));
+        let task = tokio::spawn(follow(mirror.following(), self.judge.clone(), Arc::clone(&has_copied)));
         self.processes.push(Process { clients, task, has_copied, is_trapped });
     }
 

@@ -38,7 +38,7 @@ impl Follower {
     pub(super) fn one(
         &self,
         name: String,
-        mut mirror: Mirror,
+        mirror: Mirror,
         output: Output,
     ) -> impl Future<Output = Result<u8>> {
         self.health.borrow_mut().insert(name.clone(), Health::Working);
@@ -46,7 +46,7 @@ impl Follower {
         self.metrics.iter().for_each(|metrics| metrics.add(&name));
         async move {
             let (mut is_first, mut failure) = (true, None);
-            let mut note = mirror.source_note();
+            let (mut note, mut mirror) = (mirror.source_note(), mirror.following());
             loop {
                 let result = deleted::copy_and_note(&mut mirror, &mut note).await;
                 progress::clear();
@@ -61,7 +61,7 @@ impl Follower {
                 self.health.borrow_mut().insert(name.clone(), health);
                 match result {
                     Ok(report) => {
-                        if failure.take().is_some() || is_first || report.is_changed {
+                        if failure.take().is_some() || is_first || report.is_changed || report.objects > 0 {
                             output.copied(&name, &report, &format!("{} ", time(SystemTime::now())))?;
                         }
                     }

@@ -61,6 +61,9 @@ impl Output {
         if report.is_replaced {
             text += "; the log was replaced";
         }
+        if !report.is_complete {
+            text += "; a snapshot is still being copied";
+        }
         print(format!("{text}\n").as_bytes())
     }
 }
