@@ -12,10 +12,12 @@ import (
 const asciiSpace = " \t\n\f\r"
 
 // Addr returns a value that has the logical type ip. An IPv4 address is never mapped to IPv6.
-func (v Value) Addr() netip.Addr { return parseAddress(v.Text()) }
+func (v Value) Addr() netip.Addr { return parseAddress(v.textFor("Addr", v.isLabelled("ip"))) }
 
-// Prefix returns a value that has the logical type network.
-func (v Value) Prefix() netip.Prefix { return parseNetwork(v.Text()) }
+// Prefix returns a value that has the logical type network, or an ip as the network of that one address.
+func (v Value) Prefix() netip.Prefix {
+	return parseNetwork(v.textFor("Prefix", v.isLabelled("network") || v.isLabelled("ip")))
+}
 
 // parseAddress reads an address, also as an integer or as a network of one address. Other texts give the zero value.
 func parseAddress(text string) netip.Addr {

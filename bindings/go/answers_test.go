@@ -153,9 +153,9 @@ func TestAKeyIsFoundInEachSpelling(t *testing.T) {
 }
 
 func TestBoundsMayHaveFractions(t *testing.T) {
-	state := newHistory(t).publish(`{"id":1,"price":-1,"weight":2.0}
-		{"id":2,"price":19,"weight":0.5}
-		{"id":3,"price":20,"weight":-3.0}`, "--key=id").open(hollowcast.SortedIndex("price", "Item", "price", "id")).State()
+	state := newHistory(t).publish(`{"id":1,"price":-1}
+		{"id":2,"price":19}
+		{"id":3,"price":20}`, "--key=id").open(hollowcast.SortedIndex("price", "Item", "price", "id")).State()
 	ids := func(records iter.Seq[hollowcast.Record]) (all string) {
 		for record := range records {
 			all += record.Field("id").String()
@@ -175,7 +175,6 @@ func TestBoundsMayHaveFractions(t *testing.T) {
 			fmt.Sprint(each.bound, each.from, " ", each.below))
 	}
 	equal(t, ids(index.Find(19.5))+"/"+ids(index.Find(20.0)), "/3")
-	equal(t, fmt.Sprint(item(state, 1).Field("weight").Int(), item(state, 3).Field("weight").Int()), "2 -3")
 }
 
 func TestAMistakeOfTheProgramIsAnErrorOrPanics(t *testing.T) {

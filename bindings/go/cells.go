@@ -37,8 +37,7 @@ func hasIndexKey(stored Value, key []byte) bool {
 		return stored.IsNull() && key[0] == 0
 	case stored.kind() != kindText:
 		var buffer [9]byte
-		number := integer{stored.Uint(), stored.kind() == kindInt && stored.Int() < 0}
-		return string(appendIndexInteger(buffer[:0], number)) == string(key)
+		return string(appendIndexInteger(buffer[:0], stored.integer())) == string(key)
 	case key[0] == 1:
 		key = key[1:]
 	}

@@ -115,8 +115,6 @@ func TestImpossibleKeysAndUnknownNamesFindNothing(t *testing.T) {
 	for _, name := range []string{"year", "title.x", ""} {
 		equal(t, record.Field(name).IsNull(), true)
 	}
-	equal(t, record.Field("title").Int(), 0)
-	equal(t, record.Field("id").Text(), "")
 	equal(t, record.Field("genres").At(2).Record().Field("x").Len(), 0)
 }
 

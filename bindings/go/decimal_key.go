@@ -33,13 +33,13 @@ func appendDigits(buffer []byte, given any) []byte {
 	case value.CanFloat():
 		return strconv.AppendFloat(buffer, value.Float(), 'e', -1, 64)
 	case stored.kind() == kindInt:
-		return strconv.AppendInt(buffer, stored.Int(), 10)
+		return strconv.AppendInt(buffer, int64(stored.integer().bits), 10)
 	case stored.kind() == kindUint:
-		return strconv.AppendUint(buffer, stored.Uint(), 10)
+		return strconv.AppendUint(buffer, stored.bits, 10)
 	case stored.kind() == kindFloat:
-		return strconv.AppendFloat(buffer, stored.Float(), 'e', -1, stored.typ.width)
+		return strconv.AppendFloat(buffer, stored.float(), 'e', -1, stored.typ.width)
 	case stored.kind() == kindText:
-		return stored.AppendTo(buffer)
+		return stored.appendBytes(buffer)
 	default:
 		return buffer
 	}

@@ -47,11 +47,10 @@ func scalarDecoder(stored *valueType, typ reflect.Type) decoder {
 }
 
 func decodeString(v Value, target reflect.Value) error {
-	text := v.Text()
-	if text == "" && v.typ.kind == kindEnum {
+	if v.typ.kind == kindEnum && !v.isNamed() {
 		return throughJSON(v, target)
 	}
-	target.SetString(text)
+	target.SetString(v.Text())
 	return nil
 }
 
@@ -173,7 +172,7 @@ func decodePlainTime(v Value, target reflect.Value) error {
 		parsed, ok = parseZonedTime(text)
 	}
 	if text == "infinity" || text == "-infinity" {
-		parsed, ok = v.Time(), true
+		parsed, ok = parseStoredTime(text), true
 	}
 	if !ok {
 		return err
@@ -190,7 +189,7 @@ func parseZonedTime(text string) (time.Time, bool) {
 
 // digits returns a text, or the shortest spelling of a number without an exponent.
 func (v Value) digits() string {
-	if number := v.Float(); v.kind() == kindFloat && !math.IsInf(number, 0) {
+	if number := v.float(); v.kind() == kindFloat && !math.IsInf(number, 0) {
 		return strconv.FormatFloat(number, 'f', -1, v.typ.width)
 	}
 	return v.String()

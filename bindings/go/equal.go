@@ -52,14 +52,12 @@ func (v Value) Equal(other Value) bool {
 		return v.IsNull() == other.IsNull()
 	}
 	switch own, others := v.kind(), other.kind(); {
-	case own == kindEnum || others == kindEnum:
-		return v.Text() == other.Text() && (v.Text() != "" || own == others && v.bits == other.bits)
-	case own == kindInt && others == kindUint || own == kindUint && others == kindInt:
-		return v.Int() == other.Int() && v.Int() >= 0
+	case own == kindEnum && (others == kindEnum || other.isBytes()) || v.isBytes() && others == kindEnum:
+		return v.Text() == other.Text()
+	case (own == kindInt || own == kindUint) && (others == kindInt || others == kindUint):
+		return v.integer() == other.integer()
 	case own != others:
 		return false
-	case own == kindInt:
-		return v.Int() == other.Int()
 	case own == kindFloat && v.typ.width != other.typ.width:
 		return v.String() == other.String()
 	case own == kindStruct:

@@ -36,7 +36,7 @@ func (p *plan) run(v Value, target reflect.Value) error {
 	case p.action == callDecoder:
 		return p.decode(v, target)
 	case p.action == fillStruct && len(p.steps) == 0 && p.gaps == nil:
-		if null := p.setNumbers(v.Record(), destinationOf(target)); null != nil {
+		if null := p.setNumbers(v.record(), destinationOf(target)); null != nil {
 			return null.refusedNull()
 		}
 		return nil
@@ -72,7 +72,7 @@ func (f *filler) value(p *plan, v Value, to destination) error {
 		return f.value(p.element, v, inner)
 	case fillStruct:
 		if f.mayRead(v) {
-			return f.members(p, v.Record(), to)
+			return f.members(p, v.record(), to)
 		}
 	case fillSlice, fillArray:
 		if f.mayRead(v) {
@@ -87,11 +87,11 @@ func (f *filler) value(p *plan, v Value, to destination) error {
 }
 
 func setInteger(p *plan, v Value, to destination) error {
-	number := v.Int()
-	if !(integer{uint64(number), number < 0 && v.typ.kind == kindInt}).fits(p.limits) {
+	number := v.integer()
+	if !number.fits(p.limits) {
 		return throughJSON(v, to.value(p.typ))
 	}
-	to.setBits(uint64(number), p.size)
+	to.setBits(number.bits, p.size)
 	return nil
 }
 

@@ -31,8 +31,8 @@ func copyNumbers(element *plan, list Value, to destination, length int) (copied 
 		for ; copied < length; copied++ {
 			bits := list.file.bits(int(list.bits), copied*stored.width, stored.width)
 			if element.action == resizeInteger {
-				number := Value{typ: stored, bits: bits}.Int()
-				if bits = uint64(number); !(integer{bits, number < 0 && stored.kind == kindInt}).fits(element.limits) {
+				number := Value{typ: stored, bits: bits}.integer()
+				if bits = number.bits; !number.fits(element.limits) {
 					break
 				}
 			}

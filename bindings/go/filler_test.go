@@ -114,7 +114,7 @@ func TestDecodeReportsADamagedRow(t *testing.T) {
 
 func TestANestedFieldIsReadWithoutItsSiblings(t *testing.T) {
 	tree := damagedTree(t).Field("tree")
-	if tree.Record().Field("weight").IsNull() || !tree.Record().Field("below").IsNull() || tree.Text() != "" {
+	if tree.Record().Field("weight").IsNull() || !tree.Record().Field("below").IsNull() {
 		t.Error("the damaged list has reached its struct")
 	}
 }

@@ -40,11 +40,11 @@ func toInteger(given any, typ *valueType) (integer, bool) {
 		case kindBool:
 			return integer{bits: value.bits}, typ.kind == kindBool
 		case kindInt, kindUint, kindEnum:
-			return integer{value.Uint(), value.kind() == kindInt && value.Int() < 0}, typ.kind != kindBool
+			return value.integer(), typ.kind != kindBool
 		case kindFloat:
-			return wholeNumber(value.Float(), typ)
+			return wholeNumber(value.float(), typ)
 		default:
-			return parseInteger(string(value.AppendTo(make([]byte, 0, 32))), typ)
+			return parseInteger(string(value.appendBytes(make([]byte, 0, 32))), typ)
 		}
 	}
 	switch value := reflect.ValueOf(given); {
@@ -108,9 +108,9 @@ func toFloat(given any, typ *valueType) (number float64, ok bool) {
 		number, ok = parseFloat(value.String())
 	default:
 		if stored, _ := given.(Value); stored.kind() == kindText {
-			number, ok = parseFloat(string(stored.AppendTo(make([]byte, 0, 32))))
+			number, ok = parseFloat(string(stored.appendBytes(make([]byte, 0, 32))))
 		} else {
-			number, ok = stored.Float(), stored.typ != nil && stored.typ.isNumber()
+			number, ok = stored.float(), stored.typ != nil && stored.typ.isNumber()
 		}
 	}
 	if typ.width == 32 {
@@ -154,7 +154,7 @@ func appendBytes(buffer []byte, given any, typ *valueType) ([]byte, bool) {
 		}
 		return append(buffer, value...), true
 	case Value:
-		return value.AppendTo(buffer), value.kind() == kindText || value.kind() == kindData
+		return value.appendBytes(buffer), value.isBytes()
 	case net.IP:
 		address, ok := netip.AddrFromSlice(value)
 		return address.Unmap().AppendTo(buffer), ok && typ.kind == kindText

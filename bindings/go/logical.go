@@ -22,9 +22,21 @@ var durationUnits = map[string]time.Duration{
 
 var timeForms = map[string]string{"date": "0000-00-00", "time": "00:00:00.000000000", "timestamp": "0000-00-00T00:00:00.000000000"}
 
-// Time returns a timestamp or a date. One without a zone is taken as UTC. The infinities are in the years ±999999.
+// textFor returns the text of a logical type, if [Value.allows] the method.
+func (v Value) textFor(method string, fits bool) string {
+	if !v.allows(method, fits) {
+		return ""
+	}
+	return v.Text()
+}
+
+// Time returns a value that has the logical type timestamp or date. One without a zone is taken as UTC. The infinities
+// are in the years ±999999.
 func (v Value) Time() time.Time {
-	text := v.Text()
+	return parseStoredTime(v.textFor("Time", v.typ != nil && v.typ.isTime()))
+}
+
+func parseStoredTime(text string) time.Time {
 	if parsed, ok := parseUsualTime(text); ok {
 		return parsed
 	}
@@ -63,12 +75,13 @@ func parseClock(text string) (time.Duration, error) {
 // Duration returns a duration, or for a time of day the time since midnight. It ends at about ±292 years, and
 // [Record.Decode] returns an error for a longer one.
 func (v Value) Duration() time.Duration {
+	v.allows("Duration", v.isLabelled("duration(") || v.isLabelled("time("))
 	duration, _ := v.duration()
 	return duration
 }
 
 func (v Value) duration() (duration time.Duration, fits bool) {
-	if v.kind() == kindText && strings.HasPrefix(v.typ.label, "time(") {
+	if v.isLabelled("time(") {
 		clock, _ := parseClock(v.Text())
 		return clock, true
 	}
@@ -142,12 +155,10 @@ func (t *valueType) isBase64() bool {
 // Decimal is an exact number as its digits, such as "19.90". It may also be "NaN", "Infinity" or "-Infinity".
 type Decimal string
 
-// Decimal returns a decimal with all the places that its label declares, however it is stored.
+// Decimal returns any number or decimal, with all the places that its logical type declares.
 func (v Value) Decimal() Decimal {
 	var digits string
 	switch v.kind() {
-	case kindText:
-		return Decimal(v.Text())
 	case kindInt, kindUint:
 		digits = v.String()
 	case kindFloat:
@@ -156,7 +167,7 @@ func (v Value) Decimal() Decimal {
 		}
 		digits = strconv.FormatFloat(v.Float(), 'f', -1, v.typ.width)
 	default:
-		return ""
+		return Decimal(v.textFor("Decimal", v.isLabelled("decimal")))
 	}
 	return Decimal(Decimal(digits).appendTo(nil, v.typ.places()))
 }
@@ -227,6 +238,7 @@ type UUID [16]byte
 
 // UUID returns a value that has the logical type uuid.
 func (v Value) UUID() UUID {
+	v.allows("UUID", v.isLabelled("uuid"))
 	id, _ := parseUUID(v.mapped())
 	runtime.KeepAlive(v.file)
 	return id

@@ -17,6 +17,19 @@ func mistake(format string, values ...any) error {
 	return &failure{ErrInvalid, "hollowcast: " + fmt.Sprintf(format, values...)}
 }
 
+// misread is the mistake of calling a method of [Value] that does not fit the stored type.
+type misread struct {
+	typ    *valueType
+	method string
+}
+
+func (m misread) Error() string {
+	return fmt.Sprintf("hollowcast: %s is %s, which cannot be read with %s; use the method for that type, "+
+		"and pass Require to Open to refuse versions with another one", m.typ.place, m.typ.spelling(), m.method)
+}
+
+func (misread) Unwrap() error { return ErrInvalid }
+
 // raise hands an error to a caller that can return it. Other callers pass nil, and panic.
 func raise(err error, to *error) {
 	if to == nil {

@@ -36,6 +36,8 @@ type valueType struct {
 	name       string
 	label      string
 	references string
+	// place names the field, or its elements, for messages.
+	place string
 	// collection is "set", or "map=" and the path from an element to its key, or "".
 	collection string
 	element    *valueType
@@ -137,6 +139,9 @@ func parseSchema(hash string, view []lines.Line, unfilled map[string]bool, watch
 			}
 			current.slots = append(current.slots, field)
 			field.name = strings.Join(field.steps, ".")
+			for typ, place := field.typ, current.name+"."+field.name; typ != nil; typ, place = typ.element, place+"[]" {
+				typ.place = place
+			}
 			field.onRead = watch.watch(current.name, field.name)
 			current.byName[field.name] = field
 			field.hidesNull = unfilled[current.name+"."+field.name] && !field.typ.isPointer() && field.conditions == nil

@@ -180,8 +180,8 @@ func (t *Table) lacksValues(path []member) bool {
 	hasStruct, probed := false, 0
 	var hasValue func(v Value, path []member) bool
 	hasValue = func(v Value, path []member) bool {
-		for element := range v.All() {
-			if hasValue(element, path) {
+		for at := 0; v.kind() == kindList && at < v.Len(); at++ {
+			if hasValue(v.At(at), path) {
 				return true
 			}
 		}

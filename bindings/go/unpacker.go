@@ -249,7 +249,7 @@ func (v Value) appendPacked(buffer []byte) []byte {
 // appendToScratch is like [Value.AppendTo], but saves a copy by overwriting up to eight bytes after the text.
 func (v Value) appendToScratch(buffer []byte) []byte {
 	if !v.isPacked() {
-		return v.AppendTo(buffer)
+		return v.appendBytes(buffer)
 	}
 	field, bit := v.firstToken()
 	buffer = v.file.packed.appendTokens(buffer, field, bit, uint64(v.size))

@@ -7,12 +7,15 @@ import (
 	"iter"
 	"math"
 	"runtime"
+	"strconv"
+	"strings"
 )
 
 // Value is the value of a field, or an element of a list. The zero Value is null.
 //
-// A method that does not fit the type of the value returns the zero of its result, and so do all methods of null.
-// Use [Require] to be sure of the types.
+// A method that does not fit the stored type panics with an [ErrInvalid], whatever the value is: [Value.Int] refuses a
+// Float64, also if that is 2.0. All methods of null return the zero of their result. Use [Require] to be sure of the
+// types.
 type Value struct {
 	// Like Record, it must not get a fifth field.
 	typ  *valueType
@@ -55,65 +58,109 @@ func (v Value) kind() kind {
 // In a field that the version does not populate, 0 or another default is null too.
 func (v Value) IsNull() bool { return v.kind() == kindUnknown || v.isDefault }
 
-// Bool returns a Bool.
-func (v Value) Bool() bool { return v.kind() == kindBool && v.bits != 0 }
-
-// Int returns an integer, a float that is a whole number, or the number of an enumerant.
-func (v Value) Int() int64 {
-	switch v.kind() {
-	case kindInt:
-		return int64(v.bits) << (64 - v.typ.width) >> (64 - v.typ.width)
-	case kindUint, kindEnum:
-		return int64(v.bits)
-	case kindFloat:
-		if number := v.float(); number == float64(int64(number)) {
-			return int64(number)
-		}
+// allows takes whether a method fits the stored type, and returns that. It lets only null get away with false.
+func (v Value) allows(method string, fits bool) bool {
+	if !fits && !v.IsNull() {
+		panic(misread{v.typ, method})
 	}
-	return 0
+	return fits
 }
 
-// Uint returns an unsigned integer.
-func (v Value) Uint() uint64 { return uint64(v.Int()) }
+// isLabelled tells whether the logical type begins with a text.
+func (v Value) isLabelled(prefix string) bool {
+	return v.typ != nil && v.typ.kind != kindList && strings.HasPrefix(v.typ.label, prefix)
+}
 
-// Float returns any number.
+// Bool returns a Bool.
+func (v Value) Bool() bool { return v.allows("Bool", v.kind() == kindBool) && v.bits != 0 }
+
+// Int returns an integer of a type that fits an int64, which UInt64 does not, or the number of an enumerant.
+func (v Value) Int() int64 {
+	if kind := v.kind(); kind != kindInt && !v.allows("Int", kind == kindEnum || kind == kindUint && v.typ.fitsInt64()) {
+		return 0
+	}
+	return int64(v.integer().bits)
+}
+
+// fitsInt64 takes an unsigned type. Its logical type may be narrower than the stored one.
+func (t *valueType) fitsInt64() bool {
+	return t.width < 64 || strings.Contains(t.label, "int(") && t.label != "uint(64)"
+}
+
+// Uint returns an integer of an unsigned type, or the number of an enumerant.
+func (v Value) Uint() uint64 {
+	if !v.allows("Uint", v.kind() == kindUint || v.kind() == kindEnum || v.isLabelled("uint(")) {
+		return 0
+	}
+	return v.bits
+}
+
+// integer takes an integer, enumerant or Bool.
+func (v Value) integer() integer {
+	if v.typ.kind != kindInt {
+		return integer{bits: v.bits}
+	}
+	number := int64(v.bits) << (64 - v.typ.width) >> (64 - v.typ.width)
+	return integer{uint64(number), number < 0}
+}
+
+// Float returns any number, as the nearest float64.
 func (v Value) Float() float64 {
-	switch v.kind() {
-	case kindFloat:
-		return v.float()
-	case kindInt:
-		return float64(int64(v.bits) << (64 - v.typ.width) >> (64 - v.typ.width))
-	case kindUint, kindEnum:
+	v.allows("Float", v.typ != nil && v.typ.isNumber())
+	return v.float()
+}
+
+// float returns 0 for all but numbers.
+func (v Value) float() float64 {
+	switch kind := v.kind(); {
+	case kind == kindFloat && v.typ.width == 32:
+		return float64(math.Float32frombits(uint32(v.bits)))
+	case kind == kindFloat:
+		return math.Float64frombits(v.bits)
+	case kind == kindInt:
+		return float64(int64(v.integer().bits))
+	case kind == kindUint:
 		return float64(v.bits)
 	default:
 		return 0
 	}
 }
 
-func (v Value) float() float64 {
-	if v.typ.width == 32 {
-		return float64(math.Float32frombits(uint32(v.bits)))
+// Text returns a copy of a Text or of Data, the name of an enumerant, "true" or "false", or the digits of a number as
+// [Value.Decimal] has them. It panics only for a list or a struct.
+func (v Value) Text() string {
+	switch v.kind() {
+	case kindText, kindData:
+		if v.isPacked() {
+			return v.packedText()
+		}
+		text := string(v.mapped())
+		runtime.KeepAlive(v.file)
+		return text
+	case kindEnum:
+		if v.isNamed() {
+			return v.typ.enumerants[v.bits]
+		}
+		return strconv.FormatUint(v.bits, 10)
+	case kindBool:
+		return strconv.FormatBool(v.bits != 0)
+	case kindInt, kindUint, kindFloat:
+		return string(v.Decimal())
 	}
-	return math.Float64frombits(v.bits)
+	v.allows("Text", v.kind() == kindVoid)
+	return ""
 }
 
-// Text returns a copy of a Text, or the name of an enumerant.
-func (v Value) Text() string {
-	if v.kind() == kindEnum && v.bits < uint64(len(v.typ.enumerants)) {
-		return v.typ.enumerants[v.bits]
-	}
-	if v.isPacked() {
-		return v.packedText()
-	}
-	text := string(v.mapped())
-	runtime.KeepAlive(v.file)
-	return text
-}
+// isNamed tells whether the value is an enumerant that the schema knows.
+func (v Value) isNamed() bool { return v.bits < uint64(len(v.typ.enumerants)) }
 
 // Bytes returns a copy of a Text or of Data. A Text with the logical type bytes is decoded.
 func (v Value) Bytes() []byte {
-	bytes := v.AppendTo(nil)
-	if v.typ != nil && v.typ.isBase64() {
+	if !v.allows("Bytes", v.isBytes()) {
+		return nil
+	}
+	bytes := v.appendBytes(nil)
+	if v.typ.isBase64() {
 		bytes, _ = base64.StdEncoding.AppendDecode(nil, bytes)
 	}
 	return bytes
@@ -121,6 +168,14 @@ func (v Value) Bytes() []byte {
 
 // AppendTo appends a Text or Data to a buffer. It does not allocate if the buffer has room.
 func (v Value) AppendTo(buffer []byte) []byte {
+	v.allows("AppendTo", v.isBytes())
+	return v.appendBytes(buffer)
+}
+
+func (v Value) isBytes() bool { return v.kind() == kindText || v.kind() == kindData }
+
+// appendBytes appends nothing for other types than Text and Data.
+func (v Value) appendBytes(buffer []byte) []byte {
 	if v.isPacked() {
 		return v.appendPacked(buffer)
 	}
@@ -131,7 +186,7 @@ func (v Value) AppendTo(buffer []byte) []byte {
 
 // mapped returns the bytes of a Text or of Data in the file, or a copy of packed ones.
 func (v Value) mapped() []byte {
-	if v.kind() != kindText && v.kind() != kindData {
+	if !v.isBytes() {
 		return nil
 	}
 	if v.isPacked() {
@@ -156,16 +211,19 @@ func (v Value) hasBytes(bytes []byte) bool {
 
 // Record returns a nested record.
 func (v Value) Record() Record {
-	if v.kind() != kindStruct {
+	if !v.allows("Record", v.kind() == kindStruct) {
 		return Record{}
 	}
-	return Record{v.file, v.typ.layout, int(v.bits), shapeOf(v.size)}
+	return v.record()
 }
+
+// record takes a struct that is not null.
+func (v Value) record() Record { return Record{v.file, v.typ.layout, int(v.bits), shapeOf(v.size)} }
 
 // Len returns the number of elements in a list. Sets and maps are lists too.
 func (v Value) Len() int {
 	switch {
-	case v.kind() != kindList:
+	case !v.allows("Len, At or All", v.kind() == kindList):
 		return 0
 	case v.size&7 == compositeList:
 		return int(uint32(v.file.word(int(v.bits))) >> 2)
@@ -222,8 +280,8 @@ func (v Value) Any() any {
 	case kindFloat:
 		return v.anyFloat()
 	case kindEnum:
-		if name := v.Text(); name != "" {
-			return name
+		if v.isNamed() {
+			return v.typ.enumerants[v.bits]
 		}
 		return v.Int()
 	case kindText:

@@ -10,14 +10,20 @@ import (
 	"hollowcast"
 )
 
+type item struct{ Price float64 }
+
 func show(_, state *hollowcast.State) {
-	item, _ := state.Table("Item").Get("T-1")
-	fmt.Printf("version %d: the teapot costs %v\n", state.Version(), item.Field("price").Float())
+	teapot, ok, err := hollowcast.TableOf[item](state, "Item").Get("T-1")
+	if err != nil {
+		log.Print(err)
+	} else if ok {
+		fmt.Printf("version %d: the teapot costs %v\n", state.Version(), teapot.Price)
+	}
 }
 
 func main() {
-	poll := hollowcast.Poll(100 * time.Millisecond)
-	if _, err := hollowcast.Open(context.Background(), "./data/items", poll, hollowcast.OnChange(show)); err != nil {
+	poll, require := hollowcast.Poll(100*time.Millisecond), hollowcast.RequireStruct[item]("Item")
+	if _, err := hollowcast.Open(context.Background(), "./data/items", poll, require, hollowcast.OnChange(show)); err != nil {
 		log.Fatal(err)
 	}
 	select {}

@@ -45,12 +45,18 @@ func checkSubsets(records []hollowcast.Record) {
 func checkFields(record hollowcast.Record, prefix string, fields map[string]any) {
 	for name, expected := range fields {
 		value := record.Field(prefix + name)
-		if inner, ok := expected.(map[string]any); ok && value.Len() == 0 {
+		if inner, ok := expected.(map[string]any); ok && !hasEntries(value) {
 			checkFields(record, prefix+name+".", inner)
 		} else if !reflect.DeepEqual(value.Any(), expected) {
 			log.Fatalf("the field %s%s of %v is %v", prefix, name, record, value)
 		}
 	}
+}
+
+// hasEntries tells a map from a struct, for which Len panics, and from a group, which is null.
+func hasEntries(value hollowcast.Value) bool {
+	defer func() { _ = recover() }()
+	return value.Len() > 0
 }
 
 // randomStruct returns a struct with some of the fields that these objects have, in a random order.

@@ -101,7 +101,7 @@ func allFields(movies *hollowcast.Table, ids []uint32) (sum int64) {
 		}
 		for element := range ratings.Of(movie).All() {
 			rating := element.Record()
-			sum += userID.Of(rating).Int() + timestamp.Of(rating).Int()
+			sum += userID.Of(rating).Int() + int64(timestamp.Of(rating).Uint())
 			sum += int64(math.Float32bits(float32(score.Of(rating).Float())))
 		}
 	}
