@@ -10,7 +10,8 @@ import (
 //
 // compute gets the previous value and its state, which are zero and nil at the start. It must not modify that value,
 // because requests still read it. It runs after [Accept], in the order of the options, and also on the way back to an
-// older version. An error or a panic refuses the version. Like a listener, it must not wait for Refresh, Pin or Unpin.
+// older version. Like a listener, it must not wait for Refresh, Pin or Unpin. After an error or a panic, the consumer
+// keeps its version. It tries again after a pause, and at once after Refresh or a new pin.
 //
 // A [Record] in the value keeps the files of its version mapped, so store keys or decoded structs.
 func Derive[T any](compute func(previous T, old, next *State) (T, error)) Option {

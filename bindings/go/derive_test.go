@@ -68,7 +68,7 @@ func TestDeriveRunsForEachSwitch(t *testing.T) {
 	equal(t, derived[route](t, h.open(options...).State()), "2")
 }
 
-func TestAFailureOfDeriveRefusesTheVersion(t *testing.T) {
+func TestAFailureOfDeriveRefusesTheVersionUntilItIsTriedAgain(t *testing.T) {
 	h := oneItem(t)
 	var failure atomic.Value
 	failure.Store("")
@@ -88,12 +88,11 @@ func TestAFailureOfDeriveRefusesTheVersion(t *testing.T) {
 		contains(t, consumer.Refresh(t.Context()), "deriving fmt.Stringer "+step[1])
 	}
 	failure.Store("")
-	h.publish(`{"id":4}`)
-	equal(t, derived[route](t, refreshed(t, consumer)), "14")
+	equal(t, derived[route](t, refreshed(t, consumer)), "13")
 
 	failure.Store("error")
 	contains(t, consumer.Pin(t.Context(), 1), "out of paper")
-	equal(t, derived[route](t, consumer.State()), "14")
+	equal(t, derived[route](t, consumer.State()), "13")
 	_, err := hollowcast.Open(t.Context(), oneItem(t).url, failing, hollowcast.StateDirectory(t.TempDir()))
 	contains(t, err, "out of paper")
 

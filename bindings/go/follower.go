@@ -190,8 +190,8 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 	isSame := old != nil && old.content == next.content
 	if isSame {
 		next.derived = old.derived
-	} else if err := f.admit(old, next, view[0].Word(4) == "known"); err != nil {
-		connection.send(lines.Format("refuse", shortened(err.Error())))
+	} else if refusal := f.admit(old, next, view[0].Word(4) == "known"); refusal != "" {
+		connection.send(refusal)
 		process.show(nil, nil)
 		return
 	}
@@ -207,11 +207,11 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 	process.show(old, next)
 }
 
-// admit prepares the switch to another version, or tells why the program refuses it.
-func (f *follower) admit(old, next *State, isKnown bool) error {
+// admit prepares the switch to another version, or returns the line with which the program refuses it.
+func (f *follower) admit(old, next *State, isKnown bool) string {
 	if !isKnown {
 		if err := f.test(old, next); err != nil {
-			return err
+			return lines.Format("refuse", shortened(err.Error()))
 		}
 	} else if old == nil {
 		// An earlier run has accepted this version, but the agent has yet to learn what the program needs.
@@ -221,10 +221,10 @@ func (f *follower) admit(old, next *State, isKnown bool) error {
 	}
 	for _, derivation := range f.options.derivations {
 		if err := derivation.run(old, next); err != nil {
-			return err
+			return lines.Format("refuse", shortened(err.Error()), "retry")
 		}
 	}
-	return nil
+	return ""
 }
 
 func (f *follower) test(old, next *State) (err error) {

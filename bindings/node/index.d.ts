@@ -151,7 +151,8 @@ export interface Options<D = unknown> {
    * Computes {@link State.derived} before each switch, also to an older version. `value` and `previous` are undefined
    * at the start. Do not change `value`, because the old state still has it.
    *
-   * It runs after {@link accept}, can be async, and must not wait for its consumer. An error refuses the version.
+   * It runs after {@link accept}, can be async, and must not wait for its consumer. After an error, the consumer
+   * keeps its version. It tries again after a pause, and at once after `refresh` or a new pin.
    */
   derive?(value: D | undefined, next: State<undefined>, previous: State<D> | undefined): D | PromiseLike<D>;
   /** Starts at this version and stays there, as after {@link Consumer.pin}. */

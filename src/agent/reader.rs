@@ -13,7 +13,7 @@ use super::fields::Fields;
 use super::hello::Hello;
 use super::lines::Output;
 use crate::cache::SegmentStore;
-use crate::consumer::Remote;
+use crate::consumer::{Remote, Veto};
 use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::{self, Death, RemoteProgram};
 use crate::identifiers::Version;
@@ -25,7 +25,7 @@ use crate::workers;
 /// The answer to a view.
 pub(super) enum Answer {
     Shown,
-    Refused(String),
+    Refused(Veto),
     /// The reader could not map the files.
     Failed(String),
 }
@@ -35,7 +35,10 @@ impl Answer {
         let reason = || line.get(1).cloned().unwrap_or_default();
         match line[0].as_str() {
             "ok" => Some(Self::Shown),
-            "refuse" => Some(Self::Refused(reason())),
+            "refuse" => Some(Self::Refused(Veto {
+                reason: reason(),
+                is_final: line.get(2).is_none_or(|word| word != "retry"),
+            })),
             "failed" => Some(Self::Failed(reason())),
             _ => None,
         }
@@ -102,12 +105,7 @@ impl Reader {
         let _ = tokio::time::timeout(RELEASE, asked).await;
     }
 
-    async fn show(
-        &self,
-        loaded: &Loaded,
-        segments: &SegmentStore,
-        is_tested: bool,
-    ) -> Result<Option<String>> {
+    async fn show(&self, loaded: &Loaded, segments: &SegmentStore, is_tested: bool) -> Result<Option<Veto>> {
         let folder =
             segments.state_directory().and_then(|directory| std::path::absolute(directory.root()).ok());
         let folder =
@@ -125,7 +123,7 @@ impl Reader {
         self.output.send(format!("{first}\nfolder {folder}\n{fields}{}end\n", lines?)).await;
         let reason = match exchange.answers.recv().await {
             Some(Answer::Shown) => return Ok(None),
-            Some(Answer::Refused(reason)) => return Ok(Some(reason)),
+            Some(Answer::Refused(veto)) => return Ok(Some(veto)),
             Some(Answer::Failed(reason)) => reason,
             None => "it is gone".to_owned(),
         };
@@ -178,7 +176,7 @@ impl Remote for Reader {
         loaded: &'a Loaded,
         segments: &'a SegmentStore,
         is_tested: bool,
-    ) -> BoxFuture<'a, Result<Option<String>>> {
+    ) -> BoxFuture<'a, Result<Option<Veto>>> {
         self.show(loaded, segments, is_tested).boxed()
     }
 }

@@ -297,8 +297,11 @@ impl ConsumerBuilder {
     /// the start, or if the files of the previous state are damaged. That state then has no records.
     ///
     /// The function runs after the tests of [`accept`](Self::accept), for every switch, also back to a version that
-    /// the consumer has served before. A compaction keeps the value. An error or a panic refuses the version, as in a
-    /// test. The value should not hold a state, which would keep old files mapped.
+    /// the consumer has served before. A compaction keeps the value. The value should not hold a state, which would
+    /// keep old files mapped.
+    ///
+    /// After an error or a panic, the consumer keeps its version. It tries again after a pause that grows from a second
+    /// to a minute, and at once after [`Consumer::refresh`] or a new pin.
     ///
     /// A consumer has one function for each type `T`, so a later one replaces an earlier one. Functions for several
     /// types run in the order of their declarations, and find the values of the earlier ones in the new state.

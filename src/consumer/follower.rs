@@ -8,6 +8,7 @@ mod mirror;
 mod oversized;
 mod pace;
 mod packed;
+mod refusals;
 mod room;
 mod transfer;
 mod warm;
@@ -46,6 +47,7 @@ pub(super) use keys::KnownKeys;
 use mirror::Mirror;
 use oversized::OversizedVersions;
 use pace::Pace;
+use refusals::Refusals;
 pub(super) use room::with_room;
 use transfer::Transfer;
 
@@ -84,8 +86,7 @@ pub(super) struct Follower {
     derivations: Derivations,
     tests_only_wait: bool,
     remote: Option<Arc<dyn Remote>>,
-    /// The versions that this program cannot use, the latest first.
-    refusals: Vec<(ManifestReference, ConsumerError)>,
+    refusals: Refusals,
     oversized: OversizedVersions,
 }
 
@@ -143,7 +144,7 @@ impl Follower {
             derivations: options.derivations,
             tests_only_wait: options.tests_only_wait,
             remote: options.remote,
-            refusals: Vec::new(),
+            refusals: Refusals::default(),
             oversized: OversizedVersions::default(),
         }
     }
@@ -277,12 +278,19 @@ impl Follower {
 
     /// Moves to `version` and stays there (keeps semantics 21). If that fails, nothing changes.
     pub(super) async fn pin(&mut self, version: Version) -> Result<Refresh> {
+        self.forget_failures();
         self.read_and_move(Some(version), false).await
+    }
+
+    /// Lets the next move call `derive` again for the versions for which it has failed.
+    pub(super) fn forget_failures(&mut self) {
+        self.refusals.forget_failures();
     }
 
     /// Follows the log again from the next refresh on.
     pub(super) fn unpin(&mut self) {
         self.pinned = None;
+        self.forget_failures();
     }
 
     /// Reports a refresh to listeners, and records the new state for the next start. Readers see the state already.

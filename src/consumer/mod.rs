@@ -73,7 +73,7 @@ pub use listener::{Compacted, Refresh, RefreshListener, RefreshRoute, Replacemen
 pub(crate) use meter::{Family, Meter};
 pub use packing::Packing;
 pub use reaper::RetiredStates;
-pub(crate) use remote::Remote;
+pub(crate) use remote::{Remote, Veto};
 pub use status::Status;
 
 use crate::announce::{Announcement, SharedStatus};
@@ -470,6 +470,9 @@ impl Shared {
         let mut follower = self.follower.lock().await;
         if let Some(announcement) = announcement {
             follower.expect(&announcement);
+        }
+        if !is_paced {
+            follower.forget_failures();
         }
         let refreshed = follower.refresh(is_paced && Arc::strong_count(&self.waiters) == 1).await;
         self.conclude(&follower, refreshed).await

@@ -9,6 +9,13 @@ use crate::error::Result;
 use crate::fleet::RemoteProgram;
 use crate::loader::Loaded;
 
+/// The program's objection to a version.
+pub(crate) struct Veto {
+    pub(crate) reason: String,
+    /// Whether it is the verdict of a test, and no failure of `derive`.
+    pub(crate) is_final: bool,
+}
+
 /// Takes the place of the tests of [`accept`](super::ConsumerBuilder::accept), and of the switch to a new state.
 pub(crate) trait Remote: RemoteProgram {
     /// Tells whether the program may start with a state that the host has recorded.
@@ -26,5 +33,5 @@ pub(crate) trait Remote: RemoteProgram {
         loaded: &'a Loaded,
         segments: &'a SegmentStore,
         is_tested: bool,
-    ) -> BoxFuture<'a, Result<Option<String>>>;
+    ) -> BoxFuture<'a, Result<Option<Veto>>>;
 }

@@ -44,6 +44,18 @@ test("an error refuses the version, but false is a value", async (t) => {
   assert.deepEqual([consumer.state.version, consumer.state.derived], [4, 4]);
 });
 
+test("refresh tries again after an error", async (t) => {
+  const dataset = await movies(new Dataset(t), "one");
+  let fails = false;
+  const derive = (_, next) => (fails ? Promise.reject(new Error("timeout")) : titleIn(next));
+  const consumer = (await dataset.open({ derive })).on("failure", () => {});
+  fails = true;
+  await movies(dataset, "two");
+  await assert.rejects(consumer.refresh(), /derive has failed: .*timeout/);
+  fails = false;
+  assert.equal((await consumer.refresh()).derived, "two");
+});
+
 test("a value is freed with its state, even if it holds that", async (t) => {
   const dataset = await movies(new Dataset(t), "one");
   const consumer = await dataset.open({ derive: (_, next) => ({ next }) });

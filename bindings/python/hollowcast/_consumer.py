@@ -73,7 +73,8 @@ def open(
             to an older version. It runs in another thread, and must not use this consumer.
         derive: Computes `State.derived` before each switch, also to an older version. It gets the old value, the
             old `State` and the new one; the first two are `None` at the start. It must not change the old value,
-            which other threads still read. An exception refuses the version. It runs after `accept`, in its thread.
+            which other threads still read. It runs after `accept`, in its thread. After an exception, the consumer
+            keeps its version. It tries again after a pause, and at once after `refresh` or a new pin.
         packed: Holds the rows packed, in much less memory; see `docs/packed.md`. Default:
             `$HOLLOWCAST_PACKED`, or else whether the dataset has packed snapshots.
         name: Joins the fleet under the name of the program, and reports to rollouts and `hollowcast fleet`.

@@ -75,6 +75,25 @@ def test_an_exception_refuses_the_version(publish_items):
         assert (items.refresh(), items.derived) == (4, 0.25)
 
 
+def test_refresh_tries_again_after_an_exception(publish_items):
+    failures = []
+
+    def derive(_value, _old, new):
+        if failures:
+            raise failures[0]
+        return new.version
+
+    publish_items(1)
+    publish_items(0)
+    with hollowcast.open("items", derive=derive) as items:
+        failures.append(TimeoutError())
+        hollowcast.pin("items", 1)
+        with pytest.raises(hollowcast.InvalidError, match="derive raised TimeoutError"):
+            items.refresh()
+        failures.clear()
+        assert (items.refresh(), items.derived) == (1, 1)
+
+
 def test_derive_must_be_a_plain_function():
     async def later(_value, _old, _new):
         pass

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use super::super::builder::Objection;
 use super::super::error::ConsumerError;
+use super::super::remote::Veto;
 use super::Follower;
+use super::refusals::Moment;
 use crate::error::{Error, Result};
 use crate::fleet::{Loading, Trouble, TroubleKind};
 use crate::format::ManifestReference;
@@ -16,9 +18,6 @@ use crate::state::State;
 use crate::tasks::panic_text;
 use crate::workers;
 
-/// The number of refused versions that are remembered.
-const REMEMBERED: usize = 16;
-
 /// A test of [`ConsumerBuilder::accept`](crate::consumer::ConsumerBuilder::accept).
 pub(in crate::consumer) type Test =
     Arc<dyn Fn(Option<&State>, &State) -> Result<(), Objection> + Send + Sync>;
@@ -27,7 +26,7 @@ impl Follower {
     /// Fails if `target` was refused before, or if the program died of it and has another version to serve.
     pub(super) async fn check_past(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
         self.note_attempt(entry.dataset, target);
-        if let Some((_, refusal)) = self.refusals.iter().find(|(refused, _)| refused == target) {
+        if let Some(refusal) = self.refusals.find(target, self.moment()) {
             return Err(refusal.clone().into());
         }
         let Some(membership) = &self.membership else { return Ok(()) };
@@ -146,32 +145,29 @@ impl Follower {
         let (tests, state) = (self.tests.clone(), Arc::clone(&new.state));
         let old = self.older_than(state.dataset(), state.version()).map(|old| Arc::clone(&old.state));
         let run = move || tests.iter().try_for_each(|test| test(old.as_deref(), &state));
-        self.ask_program(new, "the test", run).await
+        self.ask_program("the test", run)
+            .await
+            .map_err(|reason| self.veto(new, Veto { reason, is_final: true }))
     }
 
-    /// Runs code of the program, and refuses `new` if that fails. The report of a panic calls the code by its `name`.
+    /// Runs code of the program, and returns the reason if that fails. The report of a panic calls the code by its `name`.
     pub(super) async fn ask_program<T: Send + 'static>(
-        &mut self,
-        new: &Loaded,
+        &self,
         name: &str,
         run: impl FnOnce() -> Result<T, Objection> + Send + 'static,
-    ) -> Result<T> {
+    ) -> Result<T, String> {
         let run = || catch_unwind(AssertUnwindSafe(run));
         let verdict =
             if self.tests_only_wait { workers::run_blocking(run).await } else { workers::run(run).await };
-        let reason = match verdict {
-            Ok(Ok(answer)) => return Ok(answer),
-            Ok(Err(objection)) => objection.to_string(),
-            Err(panic) => format!("{name} panicked: {}", panic_text(&*panic)),
-        };
-        Err(self.refuse(new, reason.clone(), ConsumerError::Refused { version: new.state.version(), reason }))
+        let verdict = verdict.map_err(|panic| format!("{name} panicked: {}", panic_text(&*panic)))?;
+        verdict.map_err(|objection| objection.to_string())
     }
 
     /// Lets a program in another process show a version, or refuse it.
     pub(super) async fn offer(&mut self, new: &Loaded, is_tested: bool) -> Result<()> {
         let Some(remote) = &self.remote else { return Ok(()) };
-        let Some(reason) = remote.offer(new, self.loader.segments(), is_tested).await? else { return Ok(()) };
-        Err(self.refuse(new, reason.clone(), ConsumerError::Refused { version: new.state.version(), reason }))
+        let veto = remote.offer(new, self.loader.segments(), is_tested).await?;
+        veto.map_or(Ok(()), |veto| Err(self.veto(new, veto)))
     }
 
     /// Passes the compacted state to a program in another process. If it cannot map the state, it keeps the same records in their old files.
@@ -186,17 +182,31 @@ impl Follower {
     pub(super) fn refuse_as_incompatible(&mut self, new: &Loaded, reason: &impl ToString) -> Error {
         let refusal =
             ConsumerError::Incompatible { version: new.state.version(), reason: reason.to_string() };
-        self.refuse(new, reason.to_string(), refusal)
+        self.refuse(new, reason.to_string(), refusal, None)
     }
 
-    /// Reports that this program cannot use a version, and remembers it, so that it is not loaded again.
-    fn refuse(&mut self, new: &Loaded, message: String, refusal: ConsumerError) -> Error {
+    pub(super) fn veto(&mut self, new: &Loaded, Veto { reason, is_final }: Veto) -> Error {
+        let refusal = ConsumerError::Refused { version: new.state.version(), reason: reason.clone() };
+        self.refuse(new, reason, refusal, (!is_final).then(|| self.moment()))
+    }
+
+    fn moment(&self) -> Moment {
+        Moment { at: self.now(), interventions: self.entry.load().as_deref().map(LogEntry::interventions) }
+    }
+
+    /// Reports that this program cannot use a version, and remembers it.
+    fn refuse(
+        &mut self,
+        new: &Loaded,
+        message: String,
+        refusal: ConsumerError,
+        failed_at: Option<Moment>,
+    ) -> Error {
         if let Some(membership) = &self.membership {
             let trouble = Trouble { version: new.state.version(), kind: TroubleKind::Refused, message };
             membership.note(new.state.dataset(), trouble);
         }
-        self.refusals.insert(0, (new.reference, refusal.clone()));
-        self.refusals.truncate(REMEMBERED);
+        self.refusals.remember(new.reference, refusal.clone(), failed_at);
         refusal.into()
     }
 

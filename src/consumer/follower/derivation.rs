@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use super::super::StateChange;
 use super::super::builder::Objection;
+use super::super::remote::Veto;
 use super::Follower;
 use crate::error::Result;
 use crate::loader::Loaded;
@@ -36,7 +37,7 @@ impl Derivations {
 }
 
 impl Follower {
-    /// Returns `new` with its derived values, or refuses it.
+    /// Returns `new` with its derived values, or refuses it for now.
     pub(super) async fn derive(&mut self, new: Loaded) -> Result<Loaded> {
         if self.derivations.0.is_empty() {
             return Ok(new);
@@ -55,7 +56,8 @@ impl Follower {
             }
             Ok(change.state)
         };
-        let state = self.ask_program(&new, "the function of `derive`", compute_all).await?;
+        let state = self.ask_program("the function of `derive`", compute_all).await;
+        let state = state.map_err(|reason| self.veto(&new, Veto { reason, is_final: false }))?;
         Ok(Loaded { state, ..new })
     }
 

@@ -68,16 +68,12 @@ impl Follower {
         if let Some(kept) = self.kept.take(target).filter(|kept| kept.state.is_intact()) {
             let _loading = self.begin_load(target);
             self.tail.recorded().await;
-            if let Err(error) = self.check_handles(&kept) {
+            let readmitted = self.readmit(kept.clone()).await;
+            if readmitted.as_ref().is_err_and(ConsumerError::is_refusal) {
                 // Its place is free, so no other state is evicted.
                 let _ = self.kept.keep(kept);
-                return Err(error);
             }
-            self.pack(&kept).await;
-            self.expose(&kept).await;
-            self.offer(&kept, true).await?;
-            let kept = self.derive(kept).await?;
-            self.replace(kept);
+            self.replace(readmitted?);
             return Ok(Transfer::kept());
         }
         let _loading = self.begin_load(target);
@@ -116,6 +112,15 @@ impl Follower {
         let new = self.derive(new).await?;
         self.replace(new);
         Ok(transfer)
+    }
+
+    /// Prepares the switch to a kept state, which has passed the tests before.
+    async fn readmit(&mut self, kept: Loaded) -> Result<Loaded> {
+        self.check_handles(&kept)?;
+        self.pack(&kept).await;
+        self.expose(&kept).await;
+        self.offer(&kept, true).await?;
+        self.derive(kept).await
     }
 
     /// Loads `target`. After a restart during a rollout, no state is kept for the way back, but the host may have recorded one.

@@ -1,11 +1,13 @@
 //! Values that a program derives from each version (semantics 32).
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder, Objection, RefreshRoute, StateChange};
+use hollowcast::consumer::{
+    CompactionThresholds, ConsumerBuilder, Memory, Objection, PollOptions, RefreshRoute, StateChange,
+};
 use hollowcast::{Consumer, Producer, Version};
 
 use super::fixture::{Events, Fixture};
@@ -111,6 +113,41 @@ async fn a_failure_also_refuses_the_way_back_to_a_kept_state() {
     let error = consumer.pin(Version(1)).await.unwrap_err().to_string();
     assert!(error.contains("refuses version 1: no memory"), "{error}");
     assert_eq!(way(&consumer), [1, 2]);
+    fails.store(false, Ordering::Relaxed);
+    assert_eq!(consumer.pin(Version(1)).await.unwrap().route, Some(RefreshRoute::Kept));
+    assert_eq!(way(&consumer), [1, 2, 1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_failure_is_tried_again_after_growing_pauses_and_at_once_after_a_refresh_or_a_pin_semantics_32() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_with(&FIRST).await;
+    let (fails, failures) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU32::new(0)));
+    let (is_failing, counted) = (Arc::clone(&fails), Arc::clone(&failures));
+    let poll = PollOptions { interval: Duration::from_millis(100), unprompted: Duration::from_millis(100) };
+    let builder = Consumer::builder(&fixture.dataset()).memory(Memory::Heap).poll(poll);
+    let builder = builder.derive(move |previous, change| {
+        if is_failing.load(Ordering::Relaxed) {
+            counted.fetch_add(1, Ordering::Relaxed);
+            return Err("timeout".into());
+        }
+        names(previous, change)
+    });
+    let consumer = builder.start().await.unwrap();
+    let failures_after = async |seconds| {
+        tokio::time::sleep(Duration::from_secs(seconds)).await;
+        failures.swap(0, Ordering::Relaxed)
+    };
+    fails.store(true, Ordering::Relaxed);
+    rename(&mut producer, "Roma").await;
+    // The pauses are 1, 2, 4, 8, 16 and 32 seconds.
+    assert_eq!(failures_after(40).await, 6);
+    fixture.operator().pin("", Version(2), "try again").await.unwrap();
+    assert_eq!(failures_after(2).await, 1);
+    consumer.refresh().await.unwrap_err();
+    assert_eq!(failures.swap(0, Ordering::Relaxed), 1);
+    fails.store(false, Ordering::Relaxed);
+    assert_eq!((failures_after(5).await, way(&consumer)), (0, vec![1, 2]));
 }
 
 #[tokio::test]

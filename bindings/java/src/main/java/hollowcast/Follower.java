@@ -276,13 +276,14 @@ final class Follower {
             check(options.checks.stream().filter(each -> each instanceof Requirement || each instanceof Expectation)
                     .toList(), null, next);
         }
-        if (refusal == null && isSame) {
-            next.derived = old.derived;
-        } else if (refusal == null) {
-            refusal = check(options.derivations, old, next);
-        }
         if (refusal != null) {
             agent.send(Line.format("refuse", Line.shortened(refusal)));
+            return;
+        }
+        if (isSame) {
+            next.derived = old.derived;
+        } else if (check(options.derivations, old, next) instanceof String reason) {
+            agent.send(Line.format("refuse", Line.shortened(reason), "retry"));
             return;
         }
         if (!isSame) {

@@ -45,7 +45,7 @@ class DeriveTest extends Fixture {
     }
 
     @Test
-    void aFailureRefusesEvenAKnownVersion() {
+    void aFailureRefusesEvenAKnownVersionUntilItIsTriedAgain() {
         var fails = new AtomicBoolean();
         Consumer consumer = movies().open(builder -> builder.derive(Long.class, (previous, old, next) -> {
             if (fails.get()) {
@@ -60,6 +60,9 @@ class DeriveTest extends Fixture {
         contains("no pages", assertThrows(HollowcastException.class, () -> consumer.pin(1)));
         assertEquals(2, consumer.state().version());
         assertEquals(2, consumer.state().derived(Long.class));
+        fails.set(false);
+        consumer.refresh();
+        assertEquals(3, consumer.state().derived(Long.class));
     }
 
     @Test
