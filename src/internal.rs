@@ -175,8 +175,9 @@ pub mod log {
     pub use crate::log::{
         AddSnapshot, Claim, Commit, Decide, Decision, EntryKind, FailureCause, Hold, HoldHistory, HoldReason,
         Log, LogEntry, LogError, Lookback, ManifestReference, Operation, Pin, Place, PublishFailure,
-        PublishOutcome, Refusal, Release, Rollout, RolloutError, RolloutState, SetPolicy, SnapshotReference,
-        Staging, StartRollout, StoredEntry, Suspect, Tail, TailObject, Target, Unpin, last_entries,
+        PublishOutcome, Refusal, Release, RollbackHold, Rollout, RolloutError, RolloutState, SetPolicy,
+        SnapshotReference, Staging, StartRollout, StoredEntry, Suspect, Tail, TailObject, Target, Unpin,
+        last_entries,
     };
 
     pub mod liveness {

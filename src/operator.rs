@@ -163,10 +163,10 @@ impl Operator {
     /// # Errors
     /// As [`Operator::unpin`].
     pub async fn unpin_with(&mut self, ring: &str, staging: Staging) -> Result<OperatorOutcome> {
-        self.release(ring, None, None, staging).boxed().await
+        self.release(ring, None, staging).boxed().await
     }
 
-    /// Declares `version` good, and ends the pin, the abort or the review that holds `ring`. Its consumers then follow
+    /// Declares `version` good, and ends the pin, abort, rollback or review that holds `ring`. Its consumers then follow
     /// the newest version, which may be a later one.
     ///
     /// If the newest version was taken back, the program's log gets a warning.
@@ -181,20 +181,12 @@ impl Operator {
         version: Version,
         staging: Staging,
     ) -> Result<OperatorOutcome> {
-        let outcome = self.release(ring, Some(version), None, staging).boxed().await?;
+        let outcome = self.release(ring, Some(version), staging).boxed().await?;
         if outcome.is_new {
             let chain = Chain::at(self.log.dataset(), outcome.entry.clone());
             self.warn_if_taken_back(&chain, outcome.entry.latest_version()).await;
         }
         Ok(outcome)
-    }
-
-    /// Releases a ring like [`Operator::unpin`], but at once, and only if it is held for the reason `why`.
-    ///
-    /// # Errors
-    /// As [`Operator::unpin`].
-    pub async fn unpin_if_held(&mut self, ring: &str, why: &str) -> Result<OperatorOutcome> {
-        self.release(ring, None, Some(why.to_owned()), Staging::Now).boxed().await
     }
 
     /// Sets the plan that every commit follows, or removes it. An active rollout keeps its plan.
@@ -325,10 +317,9 @@ impl Operator {
         &mut self,
         ring: &str,
         good: Option<Version>,
-        only: Option<String>,
         staging: Staging,
     ) -> Result<OperatorOutcome> {
-        let unpin = Unpin { dataset: self.tail().await?.dataset, ring: parse_ring(ring)?, only, staging };
+        let unpin = Unpin { dataset: self.tail().await?.dataset, ring: parse_ring(ring)?, staging };
         let mut release = Release { unpin, good, history: None };
         for _ in 0..UNPIN_ROUNDS {
             match self.append(&release).await {

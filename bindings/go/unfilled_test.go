@@ -33,8 +33,8 @@ func TestNamedFieldsThatARollbackLeavesUnfilledAreInTheStatus(t *testing.T) {
 	equal(t, json.Unmarshal([]byte(asJSON(t, consumer.Status())), &copied), nil)
 	equal(t, copied.UnfilledFields == consumer.Status().UnfilledFields, true)
 
-	h.publish(`{"id":2}`, "--hold-back")
-	h.run("unpin")
+	h.run("unpin", "3")
+	h.publish(`{"id":2}`)
 	refreshed(t, consumer)
 	equal(t, consumer.Pin(t.Context(), 2), nil)
 	equal(t, unfilled(consumer), "")

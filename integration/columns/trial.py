@@ -47,7 +47,7 @@ class Trial:
         if outcome.is_published:
             self.add(self.newest.after(columns, records), outcome)
             if not self.pinned and any("rolls back" in step for step in self.steps):
-                # A rollback holds the complete version after it.
+                # A rollback holds all later versions.
                 assert self.site.outcome("unpin", self.url, "latest").is_published
         else:
             self.said = outcome.said
@@ -64,6 +64,8 @@ class Trial:
         # It also makes its version if it fails because a consumer will refuse that.
         outcome = self.writer(kind).roll_back(number, self.newest.breaks(older))
         self.add(self.newest.rolled_back_to(older), outcome)
+        if self.pinned == number:
+            self.pinned = 0
 
     def add(self, version: Version, outcome: Outcome) -> None:
         """Notes a new version. A person has accepted its losses, so they need no warning."""

@@ -167,6 +167,7 @@ def changes(trial: Trial) -> None:
     # A rollback pins its version for a moment, so an unpinned reader might or might not pass through it.
     trial.check(4, ["Item"], "pin")
     trial.run("rollback", "4")
+    trial.run("unpin", "6")
     trial.check(6, ["Item"], "unpin")
     struct.fields[1] = Field("n", "Text")
     # The libraries of the last release run this history too, and read a default where `more` is not filled.

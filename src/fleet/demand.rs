@@ -31,6 +31,8 @@ pub struct FieldReader {
     pub target: Version,
     /// `None` if it does not say.
     pub named: Option<Arc<NamedFields>>,
+    /// Whether its report is overdue.
+    pub is_silent: bool,
 }
 
 /// The named consumers of a dataset, and the fields that they read.
@@ -66,9 +68,13 @@ pub trait FleetDemand {
 impl FleetDemand for Fleet {
     async fn demand(&mut self, entry: &LogEntry) -> Result<Demand> {
         let mut demand = Demand::default();
-        for Surveyed { standing, is_replaced, details } in self.survey_by_own_clock(entry).await? {
-            let reader =
-                FieldReader { program: standing.report.name, target: standing.target, named: details.named };
+        for Surveyed { standing, is_replaced, is_silent, details } in self.survey_by_own_clock(entry).await? {
+            let reader = FieldReader {
+                program: standing.report.name,
+                target: standing.target,
+                named: details.named,
+                is_silent,
+            };
             if is_replaced {
                 demand.replaced.push((reader, standing.report.host));
             } else {

@@ -25,7 +25,7 @@ impl Intervention {
         use HoldReason::{HeldBack, Pinned, TakenBack};
         let is_held =
             target.hold.as_ref().is_some_and(|hold| matches!(hold.reason, Pinned | HeldBack | TakenBack));
-        // A rollback pins and unpins so quickly that a consumer may see only the last entry.
+        // A hold can be so short that a consumer may see only the last entry.
         self.is_open |= is_held || entry.kind == EntryKind::Unpin;
         if self.is_open && version == target.version() {
             // The end of the hold counts too, even if later versions hide its entry.

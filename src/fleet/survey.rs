@@ -44,6 +44,8 @@ pub struct Surveyed {
     pub standing: Standing,
     /// Whether it is silent only because a deployment has replaced it.
     pub is_replaced: bool,
+    /// Unlike [`Stuck::Silent`], this also holds for a consumer with trouble.
+    pub(super) is_silent: bool,
     pub(super) details: Details,
 }
 
@@ -201,6 +203,7 @@ fn standings(
         (!is_gone).then(|| Surveyed {
             standing,
             is_replaced: replaced.contains(&at),
+            is_silent: member.is_silent(now),
             details: details.clone(),
         })
     });

@@ -11,6 +11,7 @@ use std::time::SystemTime;
 
 use bytes::Bytes;
 
+use super::error::LogError;
 use super::plan::Plan;
 use super::ring::Place;
 use crate::format::{BlobReference, MAX_LINKS};
@@ -71,7 +72,7 @@ pub enum EntryKind {
     Commit,
     /// A snapshot was added to a version.
     Snapshot,
-    /// A ring was pinned.
+    /// A ring was pinned, or a rollback that published nothing held everyone.
     Pin,
     /// A ring was unpinned.
     Unpin,
@@ -157,9 +158,15 @@ impl Hold {
     /// The beginning of the explanation by which all releases recognise [`Hold::after_rollback`].
     const AFTER_ROLLBACK: &str = "complete records follow the rollback to version ";
 
-    /// The hold of a complete version that directly follows the rollback to `restored`.
+    /// The hold with which the rollback to `restored` ends.
     pub(crate) fn after_rollback(by: String, restored: Version) -> Self {
-        Self { reason: HoldReason::HeldBack, by, why: format!("{}{restored}", Self::AFTER_ROLLBACK) }
+        let why = format!("{}{restored} only after an unpin, and so do changes", Self::AFTER_ROLLBACK);
+        Self { reason: HoldReason::HeldBack, by, why }
+    }
+
+    /// Whether a person has asked for this hold, with a pin or for a review.
+    pub(crate) fn is_chosen(&self) -> bool {
+        !self.reason.is_of_rollout() && !self.follows_rollback()
     }
 
     /// Whether a rollback has caused this hold, and nobody has asked for it.
@@ -173,7 +180,7 @@ impl Hold {
 pub enum HoldReason {
     /// An operator pinned the ring.
     Pinned,
-    /// A producer committed a newer version and held it back.
+    /// A producer committed a newer version and held it back, or a rollback holds all later versions.
     HeldBack,
     /// A rollout is running. It may have reached the ring or not.
     RollingOut,
@@ -275,6 +282,12 @@ impl LogEntry {
     pub(crate) fn named_versions(&self) -> impl Iterator<Item = ManifestReference> {
         let of_rollout = self.rollout.iter().flat_map(|rollout| [rollout.before, rollout.version]);
         self.targets.iter().filter_map(|target| target.manifest).chain(self.latest).chain(of_rollout)
+    }
+
+    /// Returns the error for a writer that took `parent` for the newest version.
+    pub(crate) fn conflict_with(&self, parent: Version) -> LogError {
+        let (found, sequence, writer) = (self.latest_version(), self.sequence, self.writer.clone());
+        LogError::Conflict { attempted: parent.next(), parent, found, sequence, writer }
     }
 
     /// Returns [`LogEntry::recent`] of the next entry.

@@ -81,8 +81,8 @@ pub use guard::Signed;
 pub use lookback::Lookback;
 pub(crate) use marker::{Marker, Role};
 pub use operations::{
-    AddSnapshot, Claim, Commit, Decide, Decision, HoldHistory, Operation, Pin, Release, SetPolicy,
-    StartRollout, Suspect, Unpin,
+    AddSnapshot, Claim, Commit, Decide, Decision, HoldHistory, Operation, Pin, Release, RollbackHold,
+    SetPolicy, StartRollout, Suspect, Unpin,
 };
 pub(crate) use operations::{RaiseFloor, WithBase};
 pub(crate) use ownership::Ownership;

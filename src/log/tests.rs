@@ -44,7 +44,7 @@ fn commit_on(claim: &LogEntry, parent: Option<ManifestReference>, attempt: u64) 
         snapshot: None,
         hold_back: None,
         staging: Staging::ByPolicy,
-        is_rollback: false,
+        rollback: None,
     }
 }
 

@@ -20,7 +20,7 @@ use crate::error::Result;
 use crate::fleet::Demand;
 use crate::format::{FinishedBlob, Tags, ensure_storable};
 use crate::loader::RowForm;
-use crate::log::{LogError, Refusal, Staging};
+use crate::log::{Refusal, Staging};
 use crate::progress::{Stage, Unit};
 use crate::store::dataset::DatasetInternals;
 use crate::workers;
@@ -299,11 +299,9 @@ impl Producer {
         }
         let (parent, compared) = (self.version(), self.newest.reference);
         self.restore().await?;
-        let found = self.version();
-        if self.newest.reference == compared {
-            return Ok(CycleOutcome::Unchanged(parent));
+        if self.newest.reference != compared {
+            return Err(self.entry.conflict_with(parent).into());
         }
-        let (sequence, writer) = (self.entry.sequence, self.entry.writer.clone());
-        Err(LogError::Conflict { attempted: parent.next(), parent, found, sequence, writer }.into())
+        Ok(CycleOutcome::Unchanged(parent))
     }
 }

@@ -13,7 +13,7 @@ use crate::format::sections::changes::ChangeCounts;
 use crate::format::{
     BlobReference, FinishedBlob, Manifest, ManifestLink, ManifestReference, PartSums, Patching, TypeSummary,
 };
-use crate::identifiers::{Attempt, ContentHash};
+use crate::identifiers::{Attempt, ContentHash, Version};
 use crate::loader::Loaded;
 use crate::loader::transfer::{upload, upload_manifest};
 use crate::log::{Commit, Hold, HoldReason, SnapshotReference, Staging};
@@ -67,7 +67,7 @@ impl Producer {
         let reference = self.upload(&blobs, &manifest).await?;
         self.tracker.reach(CycleStep::Uploaded { bytes });
         self.settings.rules.confirm(kind, self.log.tail(), &self.newest).await?;
-        self.commit(reference, &references, kind, options.hold_back, options.staging).await?;
+        self.commit(reference, &references, restores, options.hold_back, options.staging).await?;
         let types = state.tables().iter().zip(counts);
         let types = types.map(|(table, (name, counts))| (name, table.len(), counts)).collect();
         self.newest = Loaded { state, reference, manifest: Some(Arc::new(manifest)) }.into();
@@ -169,22 +169,11 @@ impl Producer {
         }
     }
 
-    /// Returns the hold of the next version (keeps semantics 21). Complete records may still have what a rollback has
-    /// just undone, whereas changes build on the restored records.
-    fn hold_of(&self, kind: CycleKind, hold_back: Option<String>) -> Option<Hold> {
-        let by = self.log.writer().to_owned();
-        if let Some(why) = hold_back {
-            return Some(Hold { reason: HoldReason::HeldBack, by, why });
-        }
-        let restored = self.newest.manifest.as_ref()?.restores?;
-        (kind == CycleKind::Full).then(|| Hold::after_rollback(by, restored))
-    }
-
     async fn commit(
         &mut self,
         manifest: ManifestReference,
         uploaded: &Blobs<BlobReference>,
-        kind: CycleKind,
+        restores: Option<Version>,
         hold_back: Option<String>,
         staging: Staging,
     ) -> Result<()> {
@@ -196,6 +185,7 @@ impl Producer {
             bytes: blob.length,
             begins: uploaded.delta.is_none(),
         });
+        let by = self.log.writer().to_owned();
         let commit = Commit {
             epoch: self.ownership.epoch,
             holder: self.ownership.holder,
@@ -203,8 +193,8 @@ impl Producer {
             manifest,
             snapshot,
             staging,
-            hold_back: self.hold_of(kind, hold_back),
-            is_rollback: matches!(kind, CycleKind::Rollback(_)),
+            rollback: restores.map(|restored| self.rollback_hold(manifest, restored, hold_back.is_some())),
+            hold_back: hold_back.map(|why| Hold { reason: HoldReason::HeldBack, by, why }),
         };
         // If this future is dropped while it waits, the entry may have been created.
         self.is_stale = true;

@@ -12,7 +12,7 @@ use crate::format::{BlobWriterOptions, Manifest, Patching, TypeSummary};
 use crate::identifiers::Attempt;
 use crate::loader::transfer::{upload, upload_manifest};
 use crate::loader::{Chain, VersionLoader};
-use crate::log::{Commit, SnapshotReference, Staging};
+use crate::log::{Commit, RollbackHold, SnapshotReference, Staging};
 use crate::progress::{Progress, Stage, Unit};
 use crate::state::{State, Step};
 use crate::store::dataset::DatasetInternals;
@@ -21,8 +21,8 @@ use crate::workers;
 
 /// Stores the newest version of `chain` as the next one, and returns its commit. It is read through `unchecked` and written through `signed`.
 ///
-/// The version is a break, so that no route to it passes objects without digests. The copy of a rollback is a
-/// rollback too, so that complete records are still held after it.
+/// The version is a break, so that no route to it passes objects without digests. The hold of a rollback moves
+/// to the copy.
 pub(crate) async fn republish(
     unchecked: &Dataset,
     chain: &Chain,
@@ -73,11 +73,13 @@ pub(crate) async fn republish(
         patching: Patching::after(Some(parent), parent.patching.deltas, None),
         ..Manifest::clone(parent)
     };
+    let (manifest, restored) = (upload_manifest(signed, &manifest).await?, old.reference.version);
+    let moved = |hold| RollbackHold { dataset: entry.dataset, manifest, restored, hold, is_held_back: false };
     Ok(Commit {
         epoch: entry.epoch,
         holder: entry.holder,
         parent: entry.latest,
-        manifest: upload_manifest(signed, &manifest).await?,
+        manifest,
         snapshot: Some(SnapshotReference {
             version,
             attempt,
@@ -87,6 +89,6 @@ pub(crate) async fn republish(
         }),
         hold_back: None,
         staging: Staging::Now,
-        is_rollback: false,
+        rollback: entry.target("").hold.clone().map(moved),
     })
 }

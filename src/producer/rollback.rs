@@ -15,7 +15,7 @@ use crate::error::Result;
 use crate::format::ensure_storable;
 use crate::identifiers::{Fingerprint, Version};
 use crate::loader::{Chain, Loaded, VersionLoader};
-use crate::log::Staging;
+use crate::log::{Hold, ManifestReference, RollbackHold};
 use crate::schema::TypeFilter;
 use crate::state::packed::PackedRow;
 use crate::state::{Row, State};
@@ -27,7 +27,10 @@ impl Producer {
     ///
     /// Equal fingerprints prove that the content is the same. Types that were added since are dropped, and fields that were added since get
     /// their defaults. An interrupted rollback can be repeated. It is not staged and ends a rollout, because its content has served before.
-    /// If the next version is a complete one, it is held back until [`Operator::unpin_at`](crate::Operator::unpin_at).
+    ///
+    /// It ends held, also if the newest version has this content already: consumers get the restored records, and all
+    /// later versions wait for [`Operator::unpin_at`](crate::Operator::unpin_at). A pin or a review at another version
+    /// than `version` stays in place.
     ///
     /// To have consumers back at once, before the new version is published, pin them with [`Operator::pin`](crate::Operator::pin) first.
     /// [`Operator::resolve`](crate::Operator::resolve) finds the number of `previous` or of a time. A version that was
@@ -82,7 +85,27 @@ impl Producer {
         let writer = self.begin_populate(CycleKind::Rollback(version), baseline);
         let writer =
             workers::run(move || refuse_restored(&old, &omitted).and_then(|()| copy(&old, writer))).await?;
-        self.complete(options, writer, Some(restored)).await
+        let is_held_back = options.hold_back.is_some();
+        let outcome = self.complete(options, writer, Some(restored)).await?;
+        if let (CycleOutcome::Unchanged(_), Some(newest)) = (&outcome, self.entry.latest) {
+            let hold = self.rollback_hold(newest, version, is_held_back);
+            let tail = self.log.append(&hold).await?.tail;
+            self.is_stale = tail.latest != Some(newest);
+            *self.entry = tail;
+            self.settings.announcer.tell_with(self.log.tail(), &mut self.hints).await;
+        }
+        Ok(outcome)
+    }
+
+    /// Returns the hold at `manifest`, which has the records of version `restored`.
+    pub(super) fn rollback_hold(
+        &self,
+        manifest: ManifestReference,
+        restored: Version,
+        is_held_back: bool,
+    ) -> RollbackHold {
+        let hold = Hold::after_rollback(self.log.writer().to_owned(), restored);
+        RollbackHold { dataset: self.entry.dataset, manifest, restored, hold, is_held_back }
     }
 }
 
@@ -158,14 +181,7 @@ fn restoring(old: &Loaded, newest: &Newest, options: CycleOptions) -> Result<(Cy
     let drop_types = names.filter(|name| old.table(name).is_none()).collect();
     let mut tags = old.tags().clone();
     tags.extend(options.tags);
-    let options = CycleOptions {
-        tags,
-        allow_empty: true,
-        snapshot: true,
-        drop_types,
-        staging: Staging::Now,
-        ..options
-    };
+    let options = CycleOptions { tags, allow_empty: true, snapshot: true, drop_types, ..options };
     let mut baseline = newest.baseline(CycleKind::Rollback(old.version()), old.schema(), &options)?;
     baseline.restored = Some(Restored { schema: Arc::clone(old.schema()), unfilled });
     Ok((options, baseline))

@@ -9,7 +9,7 @@ use crate::identifiers::DatasetId;
 use crate::keys::{Keys, TrustError};
 use crate::loader::Chain;
 use crate::log::signature::{Annex, verify};
-use crate::log::{Claim, LogEntry, Marker, Operation, Renewal, Tail};
+use crate::log::{Claim, LogEntry, Marker, Operation, Renewal, Tail, Target};
 use crate::producer::republish;
 use crate::rules;
 use crate::store::dataset::DatasetInternals;
@@ -68,7 +68,7 @@ impl Signer {
                     ensure_supported(&signed, Writers::default()).await?;
                     Box::new(Claim { new_dataset: id, fences: None })
                 }
-                Some(entry) if entry.targets.iter().any(|target| target.hold.is_some()) => {
+                Some(entry) if entry.targets.iter().any(|target| is_kept_back(target, entry)) => {
                     return Err(TrustError::Held.into());
                 }
                 Some(LogEntry { latest: None, .. }) => Box::new(Renewal),
@@ -88,4 +88,9 @@ impl Signer {
         }
         .boxed()
     }
+}
+
+/// Tells whether a ring would miss the first signed version. Only a rollback's hold at the newest version moves there.
+fn is_kept_back(target: &Target, entry: &LogEntry) -> bool {
+    target.hold.as_ref().is_some_and(|hold| !hold.follows_rollback() || target.manifest != entry.latest)
 }

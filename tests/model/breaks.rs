@@ -88,7 +88,6 @@ impl Chain {
                 _ => self.roll_back().await,
             }
         }
-        self.release_from_damaged(newest).await;
         self.tally.count("damaged");
     }
 

@@ -90,6 +90,7 @@ impl Chain {
             return self.expect_break_refusal(outcome, "--accept-break");
         }
         self.expect(outcome, expected);
+        self.check_holds().await;
         self.tally.count(if is_break { "rolled back over a break" } else { "rolled back" });
     }
 

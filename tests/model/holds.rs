@@ -1,7 +1,6 @@
-//! The target of each ring: the newest version, unless the ring is held by a pin or by a version that was held back.
+//! The target of each ring: the newest version, unless the ring is held by a pin, a review or a rollback.
 
 use hollowcast::operator::HoldReason;
-use hollowcast::producer::CycleKind;
 use hollowcast::rollout::Staging;
 use hollowcast::{Operator, Version};
 
@@ -17,8 +16,6 @@ pub(crate) struct Targets {
     pub(crate) everyone: Target,
     /// The target of [`CANARY`], once the ring has one of its own.
     canary: Option<Target>,
-    /// Whether the newest version is a rollback that the next producer can read.
-    pub(crate) is_after_rollback: bool,
 }
 
 impl Targets {
@@ -41,20 +38,26 @@ impl Targets {
     }
 
     /// Moves all targets that are not held to the version that was published at `newest`.
-    pub(crate) fn follow(&mut self, newest: usize, kind: CycleKind, is_held_back: bool, tally: &mut Tally) {
-        let is_rollback = matches!(kind, CycleKind::Rollback(_));
-        let is_suspect =
-            std::mem::replace(&mut self.is_after_rollback, is_rollback) && kind == CycleKind::Full;
-        if is_rollback && !is_held_back && self.everyone.is_held_by_rollback {
-            self.set("", Target::default());
+    pub(crate) fn follow(&mut self, newest: usize, is_held_back: bool, tally: &mut Tally) {
+        if self.everyone.is_held_by_rollback {
+            tally.count("held after a rollback");
         }
         for target in std::iter::once(&mut self.everyone).chain(&mut self.canary) {
-            if is_suspect && !is_held_back && target.hold.is_none() {
-                (target.hold, target.is_held_by_rollback) = (Some(HoldReason::HeldBack), true);
-                tally.count("held after a rollback");
-            }
             target.follow(newest, is_held_back, tally);
         }
+    }
+
+    /// Holds everyone after a rollback to the version at `restored`, whose records are at `newest` too.
+    pub(crate) fn roll_back(&mut self, restored: usize, newest: usize, is_held_back: bool) {
+        let Target { place, hold, is_held_by_rollback, .. } = self.everyone;
+        let stays = hold.is_some() && !is_held_by_rollback && (is_held_back || place != Some(restored));
+        let target = if stays {
+            Target { place, hold, is_held_by_rollback: false, has_remark: true }
+        } else {
+            let place = if is_held_back { place } else { Some(newest) };
+            Target { place, hold: Some(HoldReason::HeldBack), is_held_by_rollback: true, has_remark: false }
+        };
+        self.set("", target);
     }
 
     /// Whether a ring is held at `place`.
@@ -75,6 +78,8 @@ pub(crate) struct Target {
     pub(crate) place: Option<usize>,
     hold: Option<HoldReason>,
     is_held_by_rollback: bool,
+    /// Whether a rollback has added to the explanation of the hold.
+    has_remark: bool,
 }
 
 impl Target {
@@ -99,23 +104,16 @@ impl Chain {
         (self.choices.chance(14) && !is_lost).then(|| "not yet".to_owned())
     }
 
-    /// Releases the rings that are held at the damaged version at `place`, as they are if it is a rollback.
-    pub(crate) async fn release_from_damaged(&mut self, place: usize) {
-        for ring in ["", CANARY] {
-            if self.targets.of(ring).place == Some(place) {
-                assert!(self.targets.of(ring).is_held_by_rollback);
-                self.check_holds().await;
-                self.release(ring).await;
-            }
-        }
-    }
-
     /// Declares the newest version good, and releases a ring that is held.
     async fn release(&mut self, ring: &str) {
         let mut operator = Operator::new(&self.dataset, "operator");
         let released = operator.unpin_at(ring, Version(self.newest()), Staging::ByPolicy).await;
         assert!(released.expect("the ring is unpinned").is_new);
-        self.targets.set(ring, Target { place: Some(self.versions.len() - 1), ..Target::default() });
+        if ring == CANARY && self.targets.everyone.is_held_by_rollback {
+            self.targets.canary = None;
+        } else {
+            self.targets.set(ring, Target { place: Some(self.versions.len() - 1), ..Target::default() });
+        }
         self.check_holds().await;
     }
 
@@ -128,8 +126,6 @@ impl Chain {
         let (at, hold) = (self.targets.of(ring).place, self.targets.of(ring).hold.filter(|_| has_own));
         let is_held_back = hold == Some(HoldReason::HeldBack);
         if hold.is_some() && self.choices.chance(if is_held_back { 85 } else { 75 }) {
-            let left_alone = operator.unpin_if_held(ring, "another reason").await;
-            assert!(!left_alone.expect("the operator answers").is_new);
             self.release(ring).await;
             return self.tally.count(if is_held_back { "released a version held back" } else { "released" });
         }
@@ -138,7 +134,11 @@ impl Chain {
         // Even a repeated pin of everyone takes along a ring that has no pin of its own.
         let is_loose = |canary: &Target| canary.hold != Some(HoldReason::Pinned);
         let gathers = ring.is_empty() && self.targets.canary.as_ref().is_some_and(is_loose);
-        assert_eq!(decided.is_new, gathers || at != Some(place) || hold != Some(HoldReason::Pinned));
+        let is_reworded = self.targets.of(ring).has_remark;
+        assert_eq!(
+            decided.is_new,
+            gathers || is_reworded || at != Some(place) || hold != Some(HoldReason::Pinned)
+        );
         if decided.is_new {
             self.targets.set(
                 ring,

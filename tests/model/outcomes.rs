@@ -61,6 +61,7 @@ impl Chain {
         let CycleOutcome::Published(publication) = outcome else {
             assert_eq!(outcome.version().0, self.newest());
             self.tally.count("unchanged");
+            self.expect_hold_of_rollback(kind, is_held_back);
             return self.check_producer("changing nothing");
         };
         assert_eq!(!publication.dropped_types.is_empty() && !is_break, drops);
@@ -105,8 +106,19 @@ impl Chain {
             fingerprint,
             type_fingerprints,
         });
-        self.targets.follow(self.versions.len() - 1, kind, is_held_back, &mut self.tally);
+        if is_held_back || !matches!(kind, CycleKind::Rollback(_)) {
+            self.targets.follow(self.versions.len() - 1, is_held_back, &mut self.tally);
+        }
+        self.expect_hold_of_rollback(kind, is_held_back);
         self.check_producer("publishing");
+    }
+
+    fn expect_hold_of_rollback(&mut self, kind: CycleKind, is_held_back: bool) {
+        if let CycleKind::Rollback(version) = kind {
+            let restored =
+                self.versions.iter().position(|known| known.number == version.0).expect("it is known");
+            self.targets.roll_back(restored, self.versions.len() - 1, is_held_back);
+        }
     }
 
     /// The fingerprints of all types in the producer's state.

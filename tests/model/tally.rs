@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// Events that happen about once in each chain, or more often.
-const EXPECTED: [&str; 43] = [
+const EXPECTED: [&str; 44] = [
     "published",
     "published with snapshot",
     "unchanged",
@@ -15,6 +15,7 @@ const EXPECTED: [&str; 43] = [
     "followed with packed rows",
     "kept up",
     "rolled back",
+    "held after a rollback",
     "pinned",
     "pinned a ring",
     "released",

@@ -109,16 +109,7 @@ impl World {
         let version = Some(self.tail.latest_version().next()).filter(|version| *version <= LAST)?;
         let LogEntry { epoch, holder, latest: parent, .. } = self.tail;
         let (manifest, snapshot, hold_back) = (manifest(version), None, None);
-        self.append(&Commit {
-            epoch,
-            holder,
-            parent,
-            manifest,
-            snapshot,
-            hold_back,
-            staging,
-            is_rollback: false,
-        })
+        self.append(&Commit { epoch, holder, parent, manifest, snapshot, hold_back, staging, rollback: None })
     }
 
     fn judge(&mut self) -> Option<Decide> {
@@ -143,7 +134,7 @@ impl World {
         let operation: &dyn Operation = match command {
             Command::Pin => &Pin { dataset, ring, manifest: manifest(Version(1)), by, why, yields: false },
             Command::Unpin(good) => {
-                let unpin = Unpin { dataset, ring, only: None, staging: Staging::ByPolicy };
+                let unpin = Unpin { dataset, ring, staging: Staging::ByPolicy };
                 let (tail, began_by) = (self.tail.clone(), self.target_since);
                 let history = Some(HoldHistory { tail, began_by, has_same_records: false, suspect: None });
                 &(faults.release)(Release { unpin, good, history })

@@ -42,6 +42,7 @@ const EXPECTED: &[&str] = &[
     "operator: pin refused after a take-back",
     "operator: unpin refused after a take-back",
     "log: Commit during a withdrawal",
+    "log: Commit after a rollback",
     "retention: manifest deleted",
     "writer told: Conflict",
     "writer told: Fenced",

@@ -88,10 +88,11 @@ def rollback(
 ) -> Publication:
     """Publishes the content of an older version as a new version, and ends a rollout.
 
-    Consumers are pinned at the older version first, and released at the end; those that were pinned before
-    stay so. A running producer and a break are refused before the pin. After a later exception, consumers
-    stay at the older version until `unpin` or a second call. If the next version is a complete one, it is
-    held back until `unpin` names it.
+    Consumers get the restored records, and all later versions wait until `unpin` names one. That holds also
+    if nothing is published. Consumers that are pinned at another version stay there.
+
+    The first step is a pin at the older version. A running producer and a break are refused before it. After
+    a later exception, consumers stay at the older version until `unpin` or a second call.
 
     Args:
         url: As for `publish`, like `bus`, `storage_options`, `state_dir`, `state_options`, `trust` and

@@ -194,7 +194,7 @@ def test_notes_about_frames_and_plans_are_warnings_also_before_an_error(publish_
     assert [str(note.message) for note in notes] == ["new column stock of Item becomes a field"]
 
 
-def test_a_rollback_publishes_the_old_content_and_releases_the_consumers(publish_items):
+def test_a_rollback_publishes_the_old_content_and_holds_later_versions(publish_items):
     publish_items(1)
     publish_items(0)
     assert hollowcast.rollback("items", 1) == Publication(3, True, {"Item": Counts(100, 0, 0, 100)})

@@ -30,6 +30,7 @@ use crate::session::{explained, operator};
 /// Times are UTC unless they have a time zone, and must not be in the future.
 ///
 /// If a named consumer needs or indexes a field that the version lacks, the pin takes effect, but the exit status is 12.
+/// A consumer that has gone silent does not count.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast pin ./data/airports previous
@@ -51,7 +52,7 @@ pub(crate) struct Pin {
     message: String,
 }
 
-/// End a pin, an abort or a review, so that consumers follow the newest version again
+/// End a pin, an abort, a rollback or a review, so that consumers follow the newest version again
 ///
 /// VERSION is the version that you have found good. It must not be older than the version that was the newest when the
 /// hold began, or than the one after a rollback. It must be the newest after `publish --hold-back`, and if the newest

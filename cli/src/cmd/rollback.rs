@@ -17,18 +17,19 @@ use super::publish::{report, report_dry_run};
 use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
 use crate::bus;
 use crate::describe::holds::DEFAULT_RING;
-use crate::describe::notes;
 use crate::output::message;
 use crate::progress::bars;
 use crate::session::{explained, memory, operator, warn};
 
 /// Roll back: publish the content of an older version as a new version
 ///
-/// Consumers are pinned at the old version first, then its content is published as a new version with a snapshot, then the consumers are released.
-/// This ends a rollout, and the policy does not apply, because the content has served before.
-/// If the next version is a complete one, it is held until `unpin URL VERSION`.
-/// Consumers that are already pinned stay pinned. If the command fails after the pin, or is interrupted, consumers stay at the old version; run the command again to
-/// continue. Types that the old version does not have are dropped.
+/// Consumers are pinned at the old version first, then its content is published as a new version with a snapshot, and
+/// consumers move to that version. This ends a rollout, and the policy does not apply, because the content has served
+/// before. Types that the old version does not have are dropped.
+///
+/// All later versions wait until you run `unpin URL VERSION`, also if the rollback publishes nothing. Consumers that are
+/// pinned at another version stay there. If the command fails after the pin, or is interrupted, consumers stay at the old
+/// version; run the command again to continue.
 ///
 /// While another producer is running, the command changes nothing and exits with 5; use `pin` then. It takes the same versions as `pin`.
 ///
@@ -59,7 +60,7 @@ pub(crate) struct Rollback {
 }
 
 impl Rollback {
-    /// Pins consumers, publishes the version and releases the consumers.
+    /// Pins consumers, publishes the version and holds the consumers there.
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let started = Instant::now();
         let (dataset, bus) = (self.dataset.open(common)?, bus::open(common)?);
@@ -88,12 +89,9 @@ impl Rollback {
         let receipt = receipt?;
         bus::warn_if_missing(common, &dataset);
         report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
-        // Consumers recognise a rollback by its new version.
-        if receipt.before.latest == receipt.after.latest {
-            notes::of_pace(&receipt.after).into_iter().for_each(message);
-        } else if receipt.after.target(DEFAULT_RING).hold.is_none() {
-            message("if the next version is a complete file, it waits for `hollowcast unpin URL VERSION`");
-        }
+        message(
+            "later versions wait: fix the source, publish it, and release that version with `hollowcast unpin URL VERSION`",
+        );
         Ok(check_consumers(&dataset, &receipt.after, DEFAULT_RING).await)
     }
 }

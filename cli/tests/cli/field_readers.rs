@@ -1,6 +1,8 @@
 //! Who reads a field: `schema --readers`, and the readers in warnings, refusals and `status`.
 
 use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::time::{Duration, SystemTime};
 
 use hollowcast::consumer::Memory;
 use hollowcast::internal::prelude::*;
@@ -69,6 +71,7 @@ fn a_number_that_nobody_wrote_is_null_in_every_command() {
     assert_eq!(changes(printed("diff", &[])), ["7 -> null"]);
     assert_eq!(changes(printed("history", &["1"]))[..3], ["7 -> null", "0 -> 7", "500 -> 0"]);
 
+    sandbox.run("unpin", &["latest"]).succeeds();
     sandbox.run("set", &["1", "quota=9"]).succeeds();
     assert_eq!(sandbox.run("get", &["1"]).json()["quota"], 9);
 }
@@ -86,6 +89,28 @@ async fn pin_and_rollback_take_effect_but_fail_if_a_named_consumer_needs_a_lost_
         sandbox.run("unpin", &["2"]).succeeds();
         sandbox.run("rollback", &["1"]).fails(12, &["shop will refuse version 3", "Item.quota"]);
         assert_eq!(sandbox.run("get", &["1"]).json()["quota"], Value::Null);
+    });
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_consumer_that_has_gone_silent_does_not_fail_a_pin() {
+    let sandbox = published();
+    let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(Memory::Heap);
+    let builder = builder.name("shop").report_interval(Duration::from_secs(600));
+    let builder = builder.name_fields("Item", vec!["quota".to_owned()]);
+    let _shop = builder.needs("Item", "quota".to_owned(), Need::Values).start().await.unwrap();
+    tokio::task::block_in_place(|| {
+        until(|| (quota(&sandbox)["readers"] == json!(["shop"])).then_some(()).ok_or_else(String::new));
+        // The report is aged before each try, because the consumer may write it again.
+        until(|| {
+            for report in fs::read_dir(sandbox.dataset().join("fleet")).unwrap() {
+                let hour_ago = SystemTime::now() - Duration::from_secs(3600);
+                _ = File::open(report.unwrap().path()).and_then(|file| file.set_modified(hour_ago));
+            }
+            let pinned = sandbox.run("pin", &["1"]);
+            (pinned.code == 0).then_some(()).ok_or(pinned.stderr)
+        });
+        assert_eq!(quota(&sandbox)["readers"], json!(["shop"]), "it still counts as a reader");
     });
 }
 
@@ -175,6 +200,6 @@ fn generated_code_marks_the_fields_that_are_not_filled() {
     sandbox.run("rollback", &["1"]).succeeds();
     let out = sandbox.folder().join("items");
     sandbox.run("generate go", &["--out", out.to_str().unwrap()]).succeeds();
-    let code = std::fs::read_to_string(out.join("tables.go")).unwrap();
+    let code = fs::read_to_string(out.join("tables.go")).unwrap();
     assert!(code.contains("field id Int32 required\nfield quota Int32 optional - - - unfilled\n"), "{code}");
 }

@@ -111,7 +111,8 @@ async fn old_versions_are_forgotten(last: u64, polled_page: &str) {
     let builder = Producer::builder(&Dataset::open(sandbox.dataset()).unwrap(), Schema::default());
     let mut producer = builder.memory(Memory::Heap).start().await.unwrap();
     for version in 4..=last {
-        producer.rollback(Version(version - 2)).await.unwrap();
+        // A rollback to the pinned version would move the consumers.
+        producer.rollback(Version(if version == 5 { 1 } else { version - 2 })).await.unwrap();
         // A service that falls far behind reads everything again.
         if version % 30 == 0 {
             service.answers(polled_page, &format!(r#""version":{version},"#));
@@ -243,6 +244,7 @@ mod busy {
         }
         producer.stop().await;
 
+        sandbox.run("unpin", &["latest"]).succeeds();
         let note = sandbox.run("set", &["1", "n=3"]).succeeds().stderr;
         assert!(note.contains("of the 111 stored versions; schedule `hollowcast retain`"), "{note}");
         let status = sandbox.run("status", &["--json"]).succeeds().json();

@@ -80,11 +80,11 @@ fn kinds(sandbox: &Sandbox) -> Vec<String> {
 }
 
 #[test]
-fn a_rollback_pins_publishes_and_unpins() {
+fn a_rollback_pins_and_publishes() {
     let sandbox = two_versions();
     let back = sandbox.run("rollback", &["1"]).succeeds();
     assert!(back.stdout.starts_with("published version 3, Airport: 3 records"), "{back:?}");
-    assert_eq!(kinds(&sandbox)[4..], ["pin", "claim", "commit", "unpin"]);
+    assert_eq!(kinds(&sandbox)[4..], ["pin", "claim", "commit"]);
     let versions = sandbox.run("versions", &["--json"]).json();
     let fingerprints = [0, 1, 2].map(|at| versions[at]["fingerprint"].as_str().unwrap());
     assert_eq!(fingerprints[0], fingerprints[2]);
@@ -111,7 +111,7 @@ fn a_rollback_keeps_other_pins_and_resumes_its_own() {
     assert!(back.stdout.starts_with("published version 3") && back.stderr.contains("an audit"), "{back:?}");
     let versions = sandbox.run("versions", &["--json"]).json();
     assert_eq!((&versions[1]["version"], &versions[1]["pinned"]), (&json!(2), &json!(true)));
-    sandbox.run("unpin", &[]).succeeds();
+    sandbox.run("unpin", &["3"]).succeeds();
 
     // The pin of a rollback to version 2 that was killed before it published.
     sandbox.run("pin", &["2", "--message", "rollback to version 2"]).succeeds();
@@ -207,7 +207,6 @@ fn urgent_commands_warn_if_paced_consumers_wait() {
     assert!(!warns("set", &["EDDF", "name=a"]));
     assert!(warns("set", &["EDDF", "name=b", "--now"]));
     assert!(!warns("rollback", &["1"]));
-    assert!(warns("rollback", &["1"]), "it publishes no version");
 }
 
 mod busy {

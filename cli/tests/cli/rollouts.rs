@@ -104,6 +104,7 @@ fn pins_and_rollbacks_prevail_over_the_policy() {
     );
     sandbox.run("rollback", &["1"]).succeeds();
     assert_eq!(rings(&sandbox), json!({"": 3}));
+    sandbox.run("unpin", &["3"]).succeeds();
     publish(&sandbox, 4, &["--hold-back"]).succeeds();
     sandbox.run("unpin", &["--plan", "beta:1h,100%"]).succeeds();
     assert_eq!(rings(&sandbox), json!({"beta": 4, "": 3}));

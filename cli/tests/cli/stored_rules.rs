@@ -392,6 +392,7 @@ mod busy {
             sandbox.run("set", &["1", "price=9"]).succeeds();
             damage(&revision(&sandbox, 1));
             sandbox.run("rollback", &["1"]).succeeds();
+            sandbox.run("unpin", &["latest"]).succeeds();
             for (verb, rest) in [
                 ("set", &["1", "price=2"][..]),
                 ("verify", &[]),

@@ -209,6 +209,7 @@ fn the_page_undoes_a_job_and_a_rollout() {
     let take_back = section("docs/undo.md", "After an aborted rollout");
     follow_in(&Sandbox::new(), &(incident("") + &recipe), || {});
     follow_in(&Sandbox::new(), &(incident("--plan canary:1h,100%") + &take_back), || {});
+    follow_in(&Sandbox::new(), &(incident("") + &section("docs/undo.md", "What a rollback does")), || {});
 }
 
 #[cfg(feature = "services")]
@@ -240,7 +241,7 @@ mod beside_produce {
     fn the_web_page_marks_an_old_take_back() {
         let sandbox = pinned_after_a_take_back();
         sandbox.run("rollback", &["1"]).succeeds();
-        sandbox.run("unpin", &[]).succeeds();
+        sandbox.run("unpin", &["3"]).succeeds();
         sandbox.run("rollout policy", &["--off"]).succeeds();
         let server = Service::spawn(&sandbox, "serve", sandbox.command("serve").arg("--listen=127.0.0.1:0"));
         // This page has only the events from before version 3.

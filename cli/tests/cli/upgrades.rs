@@ -91,6 +91,7 @@ fn commands_continue_the_work_of_the_other_release() {
         assert!(second.run("diff", &["2", "3"]).succeeds().stdout.contains("Renamed"));
         second.run("rollback", &["1"]).succeeds();
         both_read(&airports(ROWS, 1));
+        first.run("unpin", &["4"]).succeeds();
         let wider = "icao,name,elevation,country\nEDDF,Frankfurt,364,DE\n";
         first.publish("wider.csv", wider, &["--allow-shrink", "--hold-back"]).succeeds();
         second.run("unpin", &["5"]).succeeds();
@@ -99,6 +100,24 @@ fn commands_continue_the_work_of_the_other_release() {
         assert_eq!(second.versions(), [5]);
         both_read(wider);
     }
+}
+
+/// A rollback of the older release stores no hold, so the changelog says to repeat it.
+#[test]
+#[ignore = "needs the last release"]
+fn the_older_release_obeys_the_hold_of_a_rollback() {
+    let [older, newer] = releases();
+    for turn in 1..=2 {
+        publish(&older, turn, &[]).succeeds();
+    }
+    older.run("rollback", &["1"]).succeeds();
+    assert_eq!(newer.run("rollback", &["latest"]).succeeds().stdout, "unchanged, version 3\n");
+    older.run("set", &["A00002", "name=Renamed"]).fails(13, &[]);
+    publish(&older, 2, &[]).fails(13, &[]);
+    older.run("unpin", &[]).fails(5, &[]);
+    older.exports(&airports(ROWS, 1), &[]);
+    older.run("unpin", &["5"]).succeeds();
+    newer.exports(&airports(ROWS, 2), &[]);
 }
 
 #[test]

@@ -183,7 +183,6 @@ fn a_new_version_is_offered_and_moves_nothing() {
         let place = "return [scrollY, document.querySelector('tbody').getBoundingClientRect().top]";
         let before = browser.run(place).await?;
         site.airports.publish_release(4).await?;
-        site.airports.release_newest().await?;
         browser
             .wait_until("return document.getElementById('news').textContent.includes('See version 5')")
             .await?;

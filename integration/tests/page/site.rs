@@ -100,18 +100,11 @@ impl Airports {
         let mut operator = Operator::new(dataset, "operator@desk-7");
         operator.pin("", Version(2), "readers expect the old names").await?;
         airports.producer.rollback(Version(2)).await?;
-        operator.unpin("").await?;
+        operator.unpin_at("", airports.producer.version(), Staging::Now).await?;
         let options = CycleOptions { allow_empty: true, ..CycleOptions::default() };
         let refused = airports.producer.cycle_with(options, |_| Ok(())).await;
         assert!(refused.is_err(), "a release without airports was published");
         Ok(airports)
-    }
-
-    /// Ends the hold of a release that follows the rollback.
-    pub(crate) async fn release_newest(&self) -> Result<()> {
-        let mut operator = Operator::new(&self.dataset, "operator@desk-7");
-        operator.unpin_at("", self.producer.version(), Staging::Now).await?;
-        Ok(())
     }
 
     pub(crate) async fn publish_release(&mut self, release: usize) -> Result<()> {

@@ -5,7 +5,7 @@ use std::pin::pin;
 use futures::future::{Either, select};
 use hollowcast::error::without_secrets;
 use hollowcast::internal::loader::Chain;
-use hollowcast::internal::log::LogError;
+use hollowcast::internal::log::{LogEntry, LogError};
 use hollowcast::internal::prelude::*;
 use hollowcast::producer::{CycleOptions, CycleOutcome, DryRun, ProducerBuilder, Standby};
 use hollowcast::{Dataset, Error, Operator, Result, Version};
@@ -14,10 +14,11 @@ use super::{Receipt, refuse_fed};
 use crate::internal::describe::holds::DEFAULT_RING;
 use crate::internal::shell::quoted;
 
-/// Pins the consumers at an older version, publishes its content as a new version, and releases the consumers.
+/// Pins the consumers at an older version, publishes its content as a new version, and holds the consumers there.
 ///
-/// If the next version is a complete one, it is held back. Consumers that are pinned already stay so. A live producer and a break that is not accepted are refused before the
-/// pin. After a later failure, consumers stay at the older version, and the same rollback can run again.
+/// All later versions wait for an unpin. Consumers that are pinned at another version stay there. A live producer and a
+/// break that is not accepted are refused before the pin. After a later failure, consumers stay at the older version,
+/// and the same rollback can run again.
 pub struct Rollback {
     dataset: Dataset,
     operator: Operator,
@@ -50,11 +51,7 @@ impl Rollback {
         // The reason identifies the pin of this rollback, also after an interrupted run.
         let why = format!("rollback to version {version}");
         let before = operator.pin_unless_held(DEFAULT_RING, version, &why).await?.entry;
-        let published = async {
-            let outcome = publish(producer, version, options, interrupt).await?;
-            Ok::<_, Error>((outcome, operator.unpin_if_held(DEFAULT_RING, &why).await?.entry))
-        };
-        let published = Box::pin(published).await;
+        let published = Box::pin(publish(producer, version, options, interrupt)).await;
         if published.is_err() && before.target(DEFAULT_RING).hold.as_ref().is_some_and(|hold| hold.why == why)
         {
             notice(&format!(
@@ -105,14 +102,15 @@ async fn publish(
     version: Version,
     options: CycleOptions,
     interrupt: impl Future<Output = Error>,
-) -> Result<CycleOutcome> {
+) -> Result<(CycleOutcome, LogEntry)> {
     let mut producer = producer.start().await?;
     let outcome = match select(pin!(interrupt), Box::pin(producer.rollback_with(version, options))).await {
         Either::Left((error, _)) => Err(error),
         Either::Right((outcome, _)) => outcome,
     };
+    let after = producer.entry().clone();
     producer.stop().await;
-    outcome
+    Ok((outcome?, after))
 }
 
 /// Fails if a feed has published the newest version of `dataset`.

@@ -5,6 +5,7 @@
 use std::time::{Duration, SystemTime};
 
 use hollowcast::internal::log::{HoldReason, LogEntry, Lookback};
+use hollowcast::internal::prelude::*;
 use hollowcast::rollout::{Rollout, RolloutState, Status, Verdict};
 use hollowcast::{Dataset, Result};
 use hollowcast_records::internal::describe::holds::{DEFAULT_RING, held_elsewhere, held_text};
@@ -37,6 +38,13 @@ impl Diagnosis {
                 version => format!("{} {version} {newest}", self.command("diff")),
             };
             self.add_hold(kind, &text, next);
+        }
+        if entry.is_held_by_rollback() && !entry.withholds_newest() {
+            let text = format!(
+                "a rollback holds consumers at version {newest}; fix the source, publish it, and release that version \
+                 with `unpin URL VERSION`"
+            );
+            self.add_hold("held_back", &text, self.command("versions"));
         }
         let Some(rollout) = holding_rollout(entry) else { return };
         let (text, status) = (rollout_text(entry, rollout), self.command("rollout status"));

@@ -9,7 +9,7 @@ use super::Follower;
 use crate::format::ManifestReference;
 use crate::identifiers::Version;
 use crate::loader::Chain;
-use crate::log::{HoldReason, LogEntry, SnapshotReference};
+use crate::log::{Hold, HoldReason, LogEntry, SnapshotReference};
 
 /// The pace of a consumer. Its times are on the monotonic clock.
 #[derive(Default)]
@@ -48,6 +48,7 @@ impl Follower {
             .is_some_and(|rollout| rollout.before.version < served && served < rollout.version.version);
         target.version > served
             && !is_ordered
+            && !hold.is_some_and(Hold::follows_rollback)
             && !is_skipped
             && !self.has_wrong_snapshot()
             && !self.position.is_pinned()

@@ -32,8 +32,8 @@ impl Chain {
             let served = served.version();
             if good.is_none() && !is_first_hold {
                 suspect = Some(Suspect { version: served.next(), reason: "it continues a hold".to_owned() });
-            } else if good.unwrap_or(served) >= began_by {
-                suspect = self.suspect(served, good).await?;
+            } else if let Some(good) = good.filter(|good| *good >= began_by) {
+                suspect = self.repetition(served, good).await?;
             }
         }
         Ok(HoldHistory { tail, began_by, has_same_records, suspect })
@@ -58,44 +58,29 @@ impl Chain {
         Ok(false)
     }
 
-    /// Looks for a version that a person must see, although `good` is good, or although the pin has frozen `served`.
-    ///
-    /// That is the newest version if it returns to the records of one before `good`. Otherwise it is the version after
-    /// the latest rollback, because no manifest tells whether that version was a complete one.
-    async fn suspect(&self, served: Version, good: Option<Version>) -> Result<Option<Suspect>> {
-        let (newest, checked) = (self.entry.latest_version(), good.unwrap_or(served));
-        let mut manifests = self.recent_manifests(good.map_or(served, |_| Version::NONE)).await?;
-        if manifests.iter().all(|manifest| manifest.version != checked) {
+    /// Returns the newest version if it has the records of one before `good` again, so that a person must see it.
+    async fn repetition(&self, served: Version, good: Version) -> Result<Option<Suspect>> {
+        let (newest, mut manifests) = (self.entry.latest_version(), self.recent_manifests().await?);
+        if manifests.iter().all(|manifest| manifest.version != good) {
             manifests
-                .extend(unless_lost(async { self.manifest(&self.find(Some(checked)).await?).await }.await)?);
+                .extend(unless_lost(async { self.manifest(&self.find(Some(good)).await?).await }.await)?);
         }
-        if let Some(last) = manifests.first().filter(|it| it.version == newest && it.restores.is_none()) {
-            let equal = manifests.iter().filter(|other| content_of(other) == content_of(last));
-            let equal: Vec<_> = equal.map(|other| other.version).collect();
-            if !equal.contains(&served)
-                && !equal.contains(&checked)
-                && let Some(original) = equal.iter().find(|version| **version < checked)
-            {
-                let reason = format!(
-                    "version {newest} has the records of version {original} again, and not those of version {checked}"
-                );
-                return Ok(Some(Suspect { version: newest, reason }));
-            }
-        }
-        let rollback = manifests.iter().find(|it| it.version >= checked && it.restores.is_some());
-        Ok(rollback.map(|rollback| {
-            let version = rollback.version.next();
+        let Some(last) = manifests.first().filter(|last| last.version == newest) else { return Ok(None) };
+        let equal = manifests.iter().filter(|other| content_of(other) == content_of(last));
+        let equal: Vec<_> = equal.map(|other| other.version).collect();
+        let is_checked = equal.contains(&served) || equal.contains(&good);
+        Ok(equal.iter().find(|version| !is_checked && **version < good).map(|original| {
             let reason =
-                format!("version {version} follows a rollback, and may bring back what that has undone");
-            Suspect { version, reason }
+                format!("version {newest} has the records of version {original} again, and not those of version {good}");
+            Suspect { version: newest, reason }
         }))
     }
 
-    /// Reads the newest manifest and those that it lists, down to `oldest`, newest first. Lost ones are left out.
-    async fn recent_manifests(&self, oldest: Version) -> Result<Vec<Manifest>> {
+    /// Reads the newest manifest and those that it lists, newest first. Lost ones are left out.
+    async fn recent_manifests(&self) -> Result<Vec<Manifest>> {
         let Some(newest) = &self.entry.latest else { return Ok(Vec::new()) };
         let Some(newest) = unless_lost(self.manifest(newest).await)? else { return Ok(Vec::new()) };
-        let links = self.kept_links(&newest).filter(|link| link.version >= oldest).cloned().collect();
+        let links = self.kept_links(&newest).cloned().collect();
         let earlier: Vec<_> = self.fetch_all(links).map(unless_lost).try_collect().await?;
         Ok([newest].into_iter().chain(earlier.into_iter().flatten().map(|(_, manifest)| manifest)).collect())
     }

@@ -1,13 +1,14 @@
 //! Finds the version that everyone had before the latest release (keeps semantics 21).
 //!
-//! A version is *released* when its rollout begins, or when everyone first follows it without a hold. A pin, a
-//! take-back and a version that waits release nothing.
+//! A version is *released* when its rollout begins, when everyone first follows it without a hold, or when a rollback
+//! moves them to it. A pin, a take-back and a version that waits release nothing.
 
 use std::sync::Arc;
 
 use super::Chain;
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
+use crate::log::entry::rollout::EntryHolds;
 use crate::log::{LogEntry, LogSearch, Rollout, RolloutState, Target};
 
 /// The most [interventions](LogEntry::interventions) during one hold that a search passes.
@@ -16,7 +17,8 @@ pub(super) const INTERVENTIONS: usize = 256;
 /// A version that was released, and the one that everyone had until then.
 struct Release {
     version: Version,
-    before: Version,
+    /// `None` while a rollback holds everyone at the version.
+    before: Option<Version>,
 }
 
 impl Chain {
@@ -39,16 +41,17 @@ impl Chain {
             }
             Err(error) => return Err(error),
         };
-        let (released, mut previous) = (release.version, release.before);
-        if previous.is_none() {
-            return Err(self.no_previous(&format!("version {released} is the first that was released")));
-        }
-        if let Some(restored) = self.restored_by(released).await? {
+        let (released, restored) = (release.version, self.restored_by(release.version).await?);
+        let (Some(mut previous), None) = (release.before, restored) else {
+            let to = restored.map_or_default(|restored| format!(" to version {restored}"));
             let problem = format!(
-                "the latest release, version {released}, is itself a rollback to version {restored}, so `previous` could bring back what it has undone; name a version by its number: {}",
+                "the latest release, version {released}, is itself a rollback{to}, so `previous` could bring back what it has undone; name a version by its number: {}",
                 self.kept_versions()
             );
             return Err(Error::new(ErrorKind::Conflict, problem));
+        };
+        if previous.is_none() {
+            return Err(self.no_previous(&format!("version {released} is the first that was released")));
         }
         while let Some(found) = self.taken_back(previous).await?
             && found.original == previous
@@ -106,22 +109,25 @@ pub(super) fn is_unchanged(one: &LogEntry, other: &LogEntry) -> bool {
 
 async fn latest_release(search: &mut LogSearch) -> Result<Option<Release>> {
     let Some(entry) = last_without_pin(search).await? else { return Ok(None) };
+    if entry.is_held_by_rollback() {
+        return Ok(Some(Release { version: everyone(&entry).version(), before: None }));
+    }
     let is_held = everyone(&entry).hold.is_some();
     let is_latest = |rollout: &&Rollout| {
         is_held || (rollout.state == RolloutState::Done && Some(rollout.version) == entry.latest)
     };
     if let Some(rollout) = entry.rollout.as_ref().filter(is_latest) {
-        return Ok(Some(Release { version: rollout.version.version, before: rollout.before.version }));
+        return Ok(Some(Release { version: rollout.version.version, before: Some(rollout.before.version) }));
     }
     let version = entry.latest_version();
-    Ok(served_before(search, &entry).await?.map(|before| Release { version, before }))
+    Ok(served_before(search, &entry).await?.map(|before| Release { version, before: Some(before) }))
 }
 
-/// Finds the last entry in which everyone follows the newest version or a rollout.
+/// Finds the last entry in which everyone follows the newest version, a rollout or a rollback.
 async fn last_without_pin(search: &mut LogSearch) -> Result<Option<Arc<LogEntry>>> {
     let mut entry = search.tail();
     for _ in 0..INTERVENTIONS {
-        if everyone(&entry).hold.as_ref().is_none_or(|hold| hold.reason.is_of_rollout()) {
+        if everyone(&entry).hold.as_ref().is_none_or(|hold| !hold.is_chosen()) {
             return Ok(Some(entry));
         }
         let earlier = search.last_before(entry.sequence, |other| is_unchanged(other, &entry)).await?;

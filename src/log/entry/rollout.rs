@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Hold, HoldReason, LogEntry, ManifestReference};
+use super::{Hold, HoldReason, LogEntry, ManifestReference, Target};
 use crate::identifiers::Sequence;
 use crate::log::plan::{Plan, Stage};
 use crate::log::ring::{Place, ring_label};
@@ -116,12 +116,21 @@ pub trait EntryHolds {
     /// chosen such a hold.
     #[must_use]
     fn withholds_newest(&self) -> bool;
+
+    /// Whether everyone has the hold with which a rollback ends, even if no version waits yet.
+    #[must_use]
+    fn is_held_by_rollback(&self) -> bool;
 }
 
 impl EntryHolds for LogEntry {
     fn withholds_newest(&self) -> bool {
-        let hold = self.target("").hold.as_ref();
-        hold.is_some_and(|hold| hold.reason == HoldReason::TakenBack || hold.follows_rollback())
+        let Target { manifest, hold, .. } = self.target("");
+        let is_aborted = hold.as_ref().is_some_and(|hold| hold.reason == HoldReason::TakenBack);
+        *manifest != self.latest && (is_aborted || self.is_held_by_rollback())
+    }
+
+    fn is_held_by_rollback(&self) -> bool {
+        self.target("").hold.as_ref().is_some_and(Hold::follows_rollback)
     }
 }
 

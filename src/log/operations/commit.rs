@@ -1,16 +1,14 @@
 //! A producer commits a version.
 
-use super::Operation;
 use super::claim::fenced;
 use super::thinning::with_snapshot;
+use super::{Operation, RollbackHold};
 use crate::identifiers::{Epoch, Nonce, Version};
-use crate::log::entry::rollout::EntryHolds;
 use crate::log::entry::{
     EntryKind, Hold, HoldReason, LogEntry, ManifestReference, Rollout, SnapshotReference,
 };
 use crate::log::error::LogError;
 use crate::log::plan::Staging;
-use crate::log::ring::EVERYONE;
 
 /// Makes a version the newest one (rule R3). Rings without a hold move to it, unless it is held back or begins a rollout (rule R8).
 #[derive(Clone, Debug)]
@@ -29,9 +27,8 @@ pub struct Commit {
     pub hold_back: Option<Hold>,
     /// How the version reaches the rings, unless it is held back.
     pub staging: Staging,
-    /// Whether a person has chosen the content with a rollback, which ends any rollout and the hold of an abort or of
-    /// another rollback.
-    pub is_rollback: bool,
+    /// The hold with which the version ends, if it is a rollback.
+    pub rollback: Option<RollbackHold>,
 }
 
 impl Operation for Commit {
@@ -51,13 +48,7 @@ impl Operation for Commit {
             return Err(fenced(self.epoch, tail));
         }
         if tail.latest != self.parent {
-            return Err(LogError::Conflict {
-                attempted: version,
-                parent,
-                found: tail.latest_version(),
-                sequence: tail.sequence,
-                writer: tail.writer.clone(),
-            });
+            return Err(tail.conflict_with(parent));
         }
         Ok(Some(self.next(tail)))
     }
@@ -68,7 +59,11 @@ impl Commit {
         let mut next = LogEntry { kind: EntryKind::Commit, latest: Some(self.manifest), ..tail.clone() };
         match &self.hold_back {
             Some(hold) => hold_back(&mut next, hold),
-            None => self.release(&mut next),
+            None if self.rollback.is_none() => self.release(&mut next),
+            None => {}
+        }
+        if let Some(rollback) = &self.rollback {
+            rollback.place(&mut next);
         }
         match self.snapshot {
             Some(snapshot) => with_snapshot(next, snapshot),
@@ -83,9 +78,7 @@ impl Commit {
             None => (true, false),
         };
         let may_retry = has_tries && !holds_back;
-        let ends_hold = self.is_rollback && (next.active_rollout().is_some() || next.withholds_newest());
         match (next.common_hold(), &self.staging) {
-            _ if ends_hold => next.gather(next.latest, None),
             (None, Staging::ByPolicy) if next.policy.is_some() => next.begin(next.policy.clone()),
             (None, Staging::Plan(plan)) => next.begin(Some(plan.clone())),
             (Some(TakenBack), Staging::Plan(plan)) if may_retry => next.begin(Some(plan.clone())),
@@ -100,10 +93,6 @@ impl Commit {
 }
 
 fn hold_back(next: &mut LogEntry, hold: &Hold) {
-    // The end of the rollout would leave a hold that looks like a review.
-    if hold.follows_rollback() && next.active_rollout().is_some() {
-        next.gather(next.target(EVERYONE).manifest, None);
-    }
     if next.common_hold().is_some_and(HoldReason::is_of_rollout)
         && let Some(rollout) = &mut next.rollout
     {
@@ -130,7 +119,7 @@ mod tests {
             snapshot: None,
             hold_back: None,
             staging: Staging::ByPolicy,
-            is_rollback: false,
+            rollback: None,
         }
     }
 

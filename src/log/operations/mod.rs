@@ -7,6 +7,7 @@ mod floor;
 mod pin;
 mod release;
 mod rings;
+mod rollback;
 mod rollout;
 mod thinning;
 mod with_base;
@@ -18,6 +19,7 @@ pub use commit::Commit;
 pub(crate) use floor::RaiseFloor;
 pub use pin::{Pin, Unpin};
 pub use release::{HoldHistory, Release, Suspect};
+pub use rollback::RollbackHold;
 pub use rollout::{Decide, Decision, SetPolicy, StartRollout};
 pub(crate) use with_base::WithBase;
 

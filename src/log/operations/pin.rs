@@ -20,7 +20,7 @@ pub struct Pin {
     pub manifest: ManifestReference,
     /// The author of the pin. For information only.
     pub by: String,
-    /// The author's explanation. [`Unpin::only`] compares it.
+    /// The author's explanation.
     pub why: String,
     /// Leaves a ring alone that a person holds with another explanation.
     pub yields: bool,
@@ -50,11 +50,8 @@ impl Operation for Pin {
 
 impl Pin {
     /// Whether the ring keeps its target.
-    ///
-    /// A pin replaces an equal one with another explanation. Otherwise, removing the old pin by its explanation would remove both.
     fn keeps(&self, target: &Target) -> bool {
-        let is_chosen = |hold: &&Hold| !hold.reason.is_of_rollout() && !hold.follows_rollback();
-        let Some(hold) = target.hold.as_ref().filter(is_chosen) else { return false };
+        let Some(hold) = target.hold.as_ref().filter(|hold| hold.is_chosen()) else { return false };
         let is_pinned_there = hold.reason == HoldReason::Pinned && target.manifest == Some(self.manifest);
         let is_other = hold.why != self.why;
         (is_pinned_there && (self.why.is_empty() || !is_other)) || (self.yields && is_other)
@@ -63,7 +60,8 @@ impl Pin {
 
 /// Removes the hold of a ring, which then follows the newest version again (rule R8). Ring "" takes all rings along that are not pinned.
 ///
-/// With a plan, ring "" begins a rollout instead. With a plan or during a rollout, any other ring joins the rest of the fleet.
+/// With a plan, ring "" begins a rollout instead. With a plan, during a rollout or after a rollback, any other ring
+/// joins the rest of the fleet.
 ///
 /// It does not ask what the ring gets. Operators append a [`Release`](super::Release), which does.
 #[derive(Clone, Debug)]
@@ -72,8 +70,6 @@ pub struct Unpin {
     pub dataset: DatasetId,
     /// The ring; "" contains all consumers whose ring has no target of its own.
     pub ring: String,
-    /// Removes only a hold with this explanation. `None` removes any hold.
-    pub only: Option<String>,
     /// How the newest version reaches the ring.
     pub staging: Staging,
 }
@@ -84,10 +80,7 @@ impl Operation for Unpin {
         let Some(place) = tail.targets.iter().position(|target| target.ring == self.ring) else {
             return Err(LogError::NoRing { ring: self.ring.clone(), sequence: tail.sequence });
         };
-        let hold = tail.targets[place].hold.as_ref();
-        let Some(hold) = hold.filter(|hold| self.only.as_ref().is_none_or(|only| *only == hold.why)) else {
-            return Ok(None);
-        };
+        let Some(hold) = &tail.targets[place].hold else { return Ok(None) };
         let is_forced = self.ring == EVERYONE && self.staging == Staging::Now;
         if let Some(rollout) = tail.active_rollout().filter(|_| hold.reason.is_of_rollout() && !is_forced) {
             return Err(RolloutError::Active(rollout.to_string()).into());
@@ -108,7 +101,8 @@ impl Unpin {
         };
         if self.ring == EVERYONE {
             next.begin(plan);
-        } else if plan.is_some() || next.common_hold().is_some_and(HoldReason::is_of_rollout) {
+        } else if plan.is_some() || next.target(EVERYONE).hold.as_ref().is_some_and(|hold| !hold.is_chosen())
+        {
             next.targets.remove(place);
             if let Some(rollout) = next.active_rollout().cloned() {
                 next.arrange(rollout);
@@ -137,7 +131,7 @@ mod tests {
     }
 
     fn unpin(ring: &str) -> Unpin {
-        Unpin { dataset: entry().dataset, ring: ring.to_owned(), only: None, staging: Staging::ByPolicy }
+        Unpin { dataset: entry().dataset, ring: ring.to_owned(), staging: Staging::ByPolicy }
     }
 
     fn applied(operation: &dyn Operation, tail: &LogEntry) -> Option<LogEntry> {
@@ -190,9 +184,6 @@ mod tests {
         assert_eq!(applied(&yielding("canary", "rollback"), &tail), None);
         assert_eq!(changed(&yielding("canary", "bad prices"), &tail).targets[1].manifest, Some(manifest(6)));
         assert_eq!(changed(&yielding("", "rollback"), &tail).targets[0].manifest, Some(manifest(6)));
-        let only = |why: &str| Unpin { only: Some(why.to_owned()), ..unpin("canary") };
-        assert_eq!(applied(&only("rollback"), &tail), None);
-        assert_eq!(changed(&only("bad prices"), &tail).targets[1].manifest, tail.latest);
     }
 
     /// The example has versions 5 to 9.

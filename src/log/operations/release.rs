@@ -2,6 +2,7 @@
 
 use super::{Operation, Unpin, check_kept};
 use crate::identifiers::{Nonce, Version};
+use crate::log::entry::rollout::EntryHolds;
 use crate::log::entry::{Hold, HoldReason, LogEntry};
 use crate::log::error::{LogError, RolloutError};
 use crate::log::ring::EVERYONE;
@@ -65,6 +66,12 @@ impl Release {
         let (ring, newest) = (&self.unpin.ring, tail.latest_version());
         let history = self.history.as_ref().filter(|history| history.applies_to(tail));
         let oldest = history.filter(|_| !is_review(tail)).map_or(newest, |history| history.began_by);
+        // Nobody has checked the later versions by naming the restored one.
+        let oldest = if tail.is_held_by_rollback() {
+            oldest.max(tail.target(EVERYONE).version().next())
+        } else {
+            oldest
+        };
         let is_unnamed = |suspect: &&Suspect| suspect.version <= newest && self.good < Some(suspect.version);
         let suspect = history.and_then(|history| history.suspect.as_ref()).filter(is_unnamed);
         let reason = match (self.good, suspect) {
@@ -86,8 +93,8 @@ impl Release {
 
 /// Tells whether a version waits because its producer has held it back.
 fn is_review(tail: &LogEntry) -> bool {
-    let is_chosen = |hold: &Hold| hold.reason == HoldReason::HeldBack && !hold.follows_rollback();
-    tail.target(EVERYONE).hold.as_ref().is_some_and(is_chosen)
+    let is_review = |hold: &Hold| hold.reason == HoldReason::HeldBack && hold.is_chosen();
+    tail.target(EVERYONE).hold.as_ref().is_some_and(is_review)
         || tail.active_rollout().is_some_and(|rollout| rollout.holds_back)
 }
 

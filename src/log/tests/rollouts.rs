@@ -39,9 +39,17 @@ impl Story {
         let (by, why) = (String::new(), String::new());
         match &action.split(' ').collect::<Vec<_>>()[..] {
             ["commit", rest @ ..] => self.append(&Commit { staging: staging(rest), ..commit }),
-            ["rollback"] => self.append(&Commit { staging: Staging::Now, is_rollback: true, ..commit }),
-            ["complete"] => {
-                self.append(&Commit { hold_back: Some(Hold::after_rollback(by, Version(1))), ..commit })
+            ["rollback", restored, rest @ ..] => {
+                let restored = Version(restored.parse().unwrap());
+                let (hold, is_held_back) = (Hold::after_rollback(by, restored), rest == ["held-back"]);
+                let rollback =
+                    RollbackHold { dataset, manifest: commit.manifest, restored, hold, is_held_back };
+                match rest {
+                    ["unchanged"] => {
+                        self.append(&RollbackHold { manifest: self.0.latest.unwrap(), ..rollback })
+                    }
+                    _ => self.append(&Commit { rollback: Some(rollback), ..commit }),
+                }
             }
             ["abort"] => self.append(&Decide { is_by_person: true, ..self.decide(Decision::Back)? }),
             ["hold-back"] => self.append(&Commit {
@@ -58,12 +66,9 @@ impl Story {
                 let (ring, manifest) = (parse_ring(ring).unwrap(), manifest(version.parse().unwrap()));
                 self.append(&Pin { dataset, ring, manifest, by, why: "review".to_owned(), yields: true })
             }
-            ["unpin", ring, rest @ ..] => self.append(&Unpin {
-                dataset,
-                ring: parse_ring(ring).unwrap(),
-                only: None,
-                staging: staging(rest),
-            }),
+            ["unpin", ring, rest @ ..] => {
+                self.append(&Unpin { dataset, ring: parse_ring(ring).unwrap(), staging: staging(rest) })
+            }
             ["advance"] => self.append(&self.decide(Decision::Advance)?),
             ["halt"] => self.append(&self.decide(Decision::Halt)?),
             ["back"] => self.append(&self.decide(Decision::Back)?),
@@ -121,7 +126,7 @@ fn a_version_goes_ring_by_ring_and_the_newest_that_waited_is_next_r8() {
 }
 
 #[test]
-fn every_commit_follows_the_policy_except_for_rollbacks_r8() {
+fn every_commit_follows_the_policy_r8() {
     Story::tell(&[
         ("policy 1%,100%", "100%=1"),
         ("commit", "1%=2 100%=1 RollingOut"),
@@ -172,17 +177,33 @@ fn a_version_that_is_held_back_waits_for_a_person_r8() {
 }
 
 #[test]
-fn no_commit_but_a_rollback_ends_the_hold_of_a_person_semantics_21() {
+fn no_commit_ends_the_hold_of_a_person_semantics_21() {
     let stays = |targets| ["commit", "commit plan", "commit now"].map(|action| (action, targets));
     let (aborted, held) = ("100%=1 TakenBack", "100%=1 HeldBack");
-    let rollback = [("rollback", "100%=6")];
+    let rollback = [("rollback 1", "100%=6 HeldBack"), ("commit now", "100%=6 HeldBack")];
     Story::tell(&[&[BEGUN, ("abort", aborted)][..], &stays(aborted), &rollback].concat());
     Story::tell(&[&[BEGUN, ("back", aborted), ("abort", aborted)][..], &stays(aborted)].concat());
-    Story::tell(&[&[("complete", held)][..], &stays(held), &rollback].concat());
-    Story::tell(&[&[("hold-back", held)][..], &stays(held), &[("rollback", held)]].concat());
+    Story::tell(&[&[("hold-back", held)][..], &stays(held), &rollback].concat());
     Story::tell(&[BEGUN, ("back", aborted), ("commit now", aborted)]);
-    Story::tell(&[BEGUN, ("complete", held), ("pin 100% 2", "100%=2 Pinned")]);
     Story::tell(&[BEGUN, ("hold-back", BEGUN.1), ("commit now", BEGUN.1)]);
+}
+
+#[test]
+fn a_rollback_ends_held_semantics_21() {
+    let (second, third) = (("commit", "100%=2"), "100%=3 HeldBack");
+    Story::tell(&[BEGUN, ("rollback 1", third), ("commit plan", third), ("unpin 100%", "100%=4")]);
+    Story::tell(&[BEGUN, ("rollback 1 held-back", "100%=1 HeldBack"), ("commit", "100%=1 HeldBack")]);
+    Story::tell(&[BEGUN, ("rollback 2 unchanged", "100%=2 HeldBack"), ("commit", "100%=2 HeldBack")]);
+    Story::tell(&[second, ("pin 100% 1", "100%=1 Pinned"), ("rollback 1", third)]);
+    Story::tell(&[second, ("pin 100% 2", "100%=2 Pinned"), ("rollback 1", "100%=2 Pinned")]);
+    Story::tell(&[
+        second,
+        ("pin lab 2", "lab=2 100%=2"),
+        ("rollback 1", "lab=2 100%=3 HeldBack"),
+        ("unpin lab", third),
+        ("commit", third),
+        ("start eu,100%", "eu=4 100%=3 RollingOut"),
+    ]);
 }
 
 #[test]

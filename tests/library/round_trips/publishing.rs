@@ -69,9 +69,8 @@ async fn old_versions_are_restored_and_deleted_in_few_round_trips() {
         let mut producer = distant.start(&distant.far).await;
         published(producer.rollback(Version(1)).await);
         producer.stop().await;
-        operator.unpin_if_held("", "wrong names").await.unwrap();
     };
-    takes(29, "roll back over 32 versions", rollback).await;
+    takes(26, "roll back over 32 versions", rollback).await;
     let policy = RetentionPolicy { versions: 1, max_age: Duration::ZERO };
     let mut retention = Retention::new(&distant.far, "keeper", policy);
     let retained = takes(24, "retain, and list refusals and reports", retention.run(&())).await.unwrap();

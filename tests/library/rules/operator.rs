@@ -201,6 +201,27 @@ async fn a_rollback_publishes_the_content_of_an_older_version_semantics_21() {
     assert_eq!(fixture.verify().await.unwrap().versions, 6);
 }
 
+#[tokio::test]
+async fn later_versions_wait_after_a_rollback_even_if_it_publishes_nothing_semantics_21() {
+    for (version, restored) in [(1, 4), (3, 3)] {
+        let fixture = Fixture::new();
+        let mut producer = three_versions(&fixture).await;
+        let consumer = fixture.consumer().await;
+        assert_eq!(producer.rollback(Version(version)).await.unwrap().version().0, restored);
+        grow(&mut producer, 1).await;
+        let options = CycleOptions { allow_empty: true, ..CycleOptions::default() };
+        published(producer.cycle_with(options, |writer| add(writer, &[(1, "Bad")])).await);
+        assert_eq!(consumer.refresh().await.unwrap().to.0, restored);
+
+        let mut operator = fixture.operator();
+        assert_eq!(operator.unpin("").await.unwrap_err().kind(), ErrorKind::Conflict);
+        let too_old = operator.unpin_at("", Version(restored), Staging::Now).await;
+        assert_eq!(too_old.unwrap_err().kind(), ErrorKind::Conflict);
+        operator.unpin_at("", Version(restored + 2), Staging::Now).await.unwrap();
+        assert_eq!(consumer.refresh().await.unwrap().to.0, restored + 2);
+    }
+}
+
 /// Fields and types that were added since stay, with their defaults.
 #[tokio::test]
 async fn a_rollback_keeps_the_newer_schema_semantics_21() {

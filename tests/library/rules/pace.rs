@@ -135,12 +135,23 @@ async fn a_rollback_is_not_paced_even_if_later_versions_hide_it() {
         assert_eq!(version_after(300, &consumer).await, 2, "a snapshot alone is not urgent");
         assert_eq!(world.store.requests().iter().filter(|request| request.contains("manifests/")).count(), 2);
         world.producer.rollback(Version(1)).await.unwrap();
+        release_newest(&mut world.operator).await;
         grow(&mut world.producer, later_versions).await;
         let newest = newest_entry(&world.dataset).await.latest_version().0;
         assert_eq!(version_after(1, &consumer).await, newest);
         grow(&mut world.producer, 1).await;
         assert_eq!(version_after(5, &consumer).await, newest);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rollback_that_publishes_nothing_is_not_paced() {
+    let mut world = World::new().await;
+    let consumer = world.consumer(HOUR).start().await.unwrap();
+    grow(&mut world.producer, 1).await;
+    assert_eq!(version_after(300, &consumer).await, 1);
+    world.producer.rollback(Version(2)).await.unwrap();
+    assert_eq!(version_after(5, &consumer).await, 2);
 }
 
 mod busy {

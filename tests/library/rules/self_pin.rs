@@ -90,6 +90,7 @@ async fn an_impossible_pin_changes_nothing_semantics_21() {
     }
     // The version is below the floor, although its state is kept.
     published(producer.rollback(Version(11)).await);
+    release_newest(&mut fixture.operator()).await;
     let floor = fixture.retention(1).run(&()).await.unwrap().floor;
     assert!(floor > Version(1));
     let gone = consumer.pin(Version(1)).await.unwrap_err();
@@ -136,6 +137,7 @@ async fn a_pinned_consumer_keeps_a_deleted_version_semantics_21() {
     consumer.pin(Version(1)).await.unwrap();
     grow(&mut producer, 5).await;
     published(producer.rollback(Version(2)).await);
+    release_newest(&mut fixture.operator()).await;
     grow(&mut producer, 2).await;
     assert!(fixture.retention(1).run(&()).await.unwrap().floor > Version(1));
     let stayed = consumer.refresh().await.unwrap();

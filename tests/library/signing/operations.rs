@@ -209,7 +209,7 @@ mod busy {
 }
 
 #[tokio::test(start_paused = true)]
-async fn complete_records_are_held_after_the_adoption_of_a_rollback_semantics_21() {
+async fn an_adoption_keeps_the_hold_of_a_rollback_semantics_21() {
     let site = Site::empty();
     for name in ["good", "bad"] {
         publish(producer(&site.keyless()), name).await.unwrap();

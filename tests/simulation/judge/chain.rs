@@ -39,9 +39,10 @@ impl Judge {
             assert!(stored.follows(before), "R1: entry {} does not follow the tail", entry.sequence);
             self.check_owner(&before.entry, entry);
             self.check_wait(&before.entry, entry);
+            self.check_rollback(entry);
             self.check_withdrawal(&before.entry, entry);
             check_floor(&before.entry, entry);
-            check_pins(&before.entry, entry);
+            check_pins(&before.entry, entry, self.is_rollback(entry));
             check_rings(&before.entry, entry);
         }
         match entry.kind {
@@ -100,9 +101,11 @@ fn check_floor(before: &LogEntry, entry: &LogEntry) {
     }
 }
 
-fn check_pins(before: &LogEntry, entry: &LogEntry) {
-    let changed = before.targets.iter().filter(|target| is_pinned(target) && !entry.targets.contains(target));
-    let allowed = usize::from(matches!(entry.kind, EntryKind::Pin | EntryKind::Unpin));
+fn check_pins(before: &LogEntry, entry: &LogEntry, is_rollback: bool) {
+    // A rollback takes over the pin of everyone.
+    let others = before.targets.iter().skip(usize::from(is_rollback));
+    let changed = others.filter(|target| is_pinned(target) && !entry.targets.contains(target));
+    let allowed = usize::from(!is_rollback && matches!(entry.kind, EntryKind::Pin | EntryKind::Unpin));
     assert!(
         changed.count() <= allowed,
         "R8: entry {} ({:?}) moves a pinned ring",

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
+use hollowcast::identifiers::Nonce;
 use hollowcast::internal::log::{LogEntry, RolloutState};
 use hollowcast::internal::store::ObjectName;
 use hollowcast::internal::store::faulty::Event;
@@ -43,6 +44,8 @@ pub(crate) struct Judge {
     appended: BTreeMap<String, bool>,
     /// The labels of unpins that name no version.
     bare_unpins: BTreeSet<String>,
+    /// The nonces of the entries with which a rollback ends.
+    rollbacks: Vec<Nonce>,
     /// The latest consumer of each host.
     readers: BTreeMap<String, Reader>,
     labels: u64,
@@ -65,6 +68,7 @@ impl SharedJudge {
             intents: BTreeMap::new(),
             appended: BTreeMap::new(),
             bare_unpins: BTreeSet::new(),
+            rollbacks: Vec::new(),
             readers: BTreeMap::new(),
             labels: 0,
         })))

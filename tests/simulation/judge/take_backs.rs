@@ -2,7 +2,7 @@
 //! it.
 
 use hollowcast::Version;
-use hollowcast::internal::log::{EntryKind, LogEntry, RolloutState};
+use hollowcast::internal::log::{EntryKind, LogEntry, RolloutState, Target};
 
 use super::Judge;
 
@@ -21,6 +21,38 @@ impl Judge {
         assert!(was_allowed || !is_kept, "{process} was given version {version}, which was taken back");
     }
 
+    /// Checks that no version after a rollback reaches a ring until a person steps in. It looks at no hold.
+    pub(super) fn check_rollback(&mut self, entry: &LogEntry) {
+        let is_rollback = match entry.kind {
+            EntryKind::Commit => self.manifest_of(entry.latest.unwrap()).restores.is_some(),
+            // A producer pins only in a rollback that publishes nothing.
+            EntryKind::Pin => self
+                .entries_from(0)
+                .any(|claim| claim.kind == EntryKind::Claim && claim.writer == entry.writer),
+            _ => false,
+        };
+        if is_rollback {
+            return self.rollbacks.push(entry.nonce);
+        }
+        let is_by_person =
+            |it: &LogEntry| matches!(it.kind, EntryKind::Pin | EntryKind::Unpin | EntryKind::Begin);
+        let last = self.entries_from(self.first).rfind(|it| self.is_rollback(it) || is_by_person(it));
+        let rollback = last.filter(|last| self.is_rollback(last) && !is_by_person(entry));
+        let Some(restored) = rollback.map(LogEntry::latest_version) else { return };
+        self.trace.count(&entry.writer, format_args!("log: {:?} after a rollback", entry.kind));
+        for version in entry.targets.iter().map(Target::version) {
+            assert!(
+                version <= restored,
+                "entry {} releases version {version} after a rollback",
+                entry.sequence
+            );
+        }
+    }
+
+    pub(super) fn is_rollback(&self, entry: &LogEntry) -> bool {
+        self.rollbacks.contains(&entry.nonce)
+    }
+
     /// Checks that only a person gives a later version to consumers that a person has sent back.
     pub(super) fn check_withdrawal(&mut self, before: &LogEntry, entry: &LogEntry) {
         if !self.is_withdrawn() {
@@ -30,8 +62,7 @@ impl Judge {
         let is_named = match entry.kind {
             EntryKind::Pin | EntryKind::Begin => true,
             EntryKind::Unpin => !self.bare_unpins.contains(&entry.message),
-            EntryKind::Commit => self.manifest_of(entry.latest.unwrap()).restores.is_some(),
-            _ => false,
+            _ => self.is_rollback(entry),
         };
         let content = |version| self.current(version).map(|known| known.fingerprint);
         for target in entry.targets.iter().filter(|_| !is_named) {
@@ -44,14 +75,15 @@ impl Judge {
         }
     }
 
-    /// Tells whether a person's pin or abort has kept everyone from a version that was the newest then, and no unpin
-    /// has followed.
+    /// Tells whether a person's pin or abort has kept everyone from a version that was the newest then, or a
+    /// rollback has moved them, and no unpin has followed.
     fn is_withdrawn(&self) -> bool {
         let mut earlier = None;
         self.entries_from(self.first).fold(false, |was_withdrawn, entry| {
             let everyone = entry.target("");
             let is_changed = earlier.replace(everyone) != Some(everyone);
             match entry.kind {
+                _ if self.is_rollback(entry) => was_withdrawn || everyone.manifest == entry.latest,
                 EntryKind::Pin if is_changed => was_withdrawn || everyone.manifest != entry.latest,
                 EntryKind::Back if !entry.writer.starts_with("controller") => true,
                 _ => was_withdrawn && !is_changed,

@@ -16,8 +16,6 @@ pub(crate) struct Intent {
     pub(crate) form: SchemaForm,
     pub(crate) content: Content,
     pub(crate) options: CycleOptions,
-    /// Whether it is a full cycle, and no change or rollback.
-    pub(crate) is_complete: bool,
 }
 
 /// A tag that tells the programs how to treat a version.
@@ -95,15 +93,11 @@ impl Judge {
         let version = reference.version;
         let manifest = self.manifest_of(reference);
         assert!(manifest.parent == before.latest, "R3: version {version} does not build on the newest one");
-        let Intent { form, content, options, is_complete } = &self.intents[&manifest.message];
+        let Intent { form, content, options } = &self.intents[&manifest.message];
         assert!(!Quality::Invalid.is_in(&options.tags), "version {version} was refused, but is in the log");
-        let follows_rollback = before.latest.is_some_and(|parent| {
-            let stored = self.objects.contains_key(&parent.name());
-            stored && self.manifest_of(parent).restores.is_some()
-        });
         let moves = entry.targets.iter().any(|target| target.manifest == entry.latest);
         assert!(
-            !moves || (options.hold_back.is_none() && !(*is_complete && follows_rollback)),
+            !moves || options.hold_back.is_none(),
             "R8: version {version} is held back, but moves a ring"
         );
         let fingerprint_of =

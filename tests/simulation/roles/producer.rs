@@ -108,7 +108,7 @@ impl Publisher<'_> {
         let version = any_named_version(self.process).await?;
         let old = self.process.judge().current(version).map(|old| (old.form, old.content.clone()));
         let (form, content) = old.ok_or_else(|| Error::new(ErrorKind::Invalid, "there is no version yet"))?;
-        self.process.judge().intend(Intent { form, content, options: options.clone(), is_complete: false });
+        self.process.judge().intend(Intent { form, content, options: options.clone() });
         producer.rollback_with(version, options.clone()).await
     }
 
@@ -116,7 +116,7 @@ impl Publisher<'_> {
         let before = self.content_of(writer.parent());
         let before =
             before.unwrap_or_else(|| self.process.judge().editions.edition(self.form).without_records());
-        for (number, records) in self.intend(before, options, true).0.iter().enumerate() {
+        for (number, records) in self.intend(before, options).0.iter().enumerate() {
             let index = writer.type_index(&self.type_name(number))?;
             records.values().try_for_each(|record| writer.add_words(index, &self.encode(number, record)))?;
         }
@@ -126,7 +126,7 @@ impl Publisher<'_> {
     fn change(&self, writer: &ChangeWriter, options: &CycleOptions) -> Result<()> {
         let before = self.content_of(writer.parent());
         let before = before.ok_or_else(|| Error::new(ErrorKind::Invalid, "a full cycle must come first"))?;
-        let after = self.intend(before.clone(), options, false);
+        let after = self.intend(before.clone(), options);
         for (number, (before, after)) in before.0.iter().zip(&after.0).enumerate() {
             let index = writer.type_index(&self.type_name(number))?;
             for key in before.keys().filter(|key| !after.contains_key(*key)) {
@@ -149,7 +149,7 @@ impl Publisher<'_> {
     }
 
     /// Changes some records of `content`, or none, and tells the judge that the result is about to be published.
-    fn intend(&self, mut content: Content, options: &CycleOptions, is_complete: bool) -> Content {
+    fn intend(&self, mut content: Content, options: &CycleOptions) -> Content {
         let (mut judge, mut choices) = (self.process.judge(), self.process.world.choices());
         let types = &judge.editions.edition(self.form).shape.types;
         for _ in 0..*choices.pick(&[0, 1, 2, 3, 8]) {
@@ -162,12 +162,7 @@ impl Publisher<'_> {
                 false => records.insert(shape.key.identity(&record), record),
             };
         }
-        judge.intend(Intent {
-            form: self.form,
-            content: content.clone(),
-            options: options.clone(),
-            is_complete,
-        });
+        judge.intend(Intent { form: self.form, content: content.clone(), options: options.clone() });
         content
     }
 

@@ -93,7 +93,7 @@ async fn return_to_old_versions(tour: &Tour, consumer: &mut ConsumerProcess) -> 
 async fn take_over(tour: &Tour, folder: &Path, consumer: &mut ConsumerProcess) -> Result<()> {
     let mut live = ProducerProcess::start("live producer", "04.csv.zst", folder).await?;
     live.publishes(ROLLED_BACK + 1).await?;
-    say("  (a complete version may bring back what a rollback removed, so it waits for an operator)")?;
+    say("  (a later version may bring back what a rollback removed, so it waits for an operator)")?;
     run(tour, &["unpin", &dataset_of(tour), &(ROLLED_BACK + 1).to_string()]).await?;
     consumer.reaches(ROLLED_BACK + 1).await?;
     let mut standby = ProducerProcess::start("standby", "02.csv.zst", folder).await?;

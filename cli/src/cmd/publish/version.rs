@@ -10,7 +10,7 @@ use hollowcast::internal::prelude::*;
 use hollowcast::internal::retention::Backlog;
 use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, DryRun, Producer, ProducerBuilder};
 use hollowcast::{Dataset, Schema};
-use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt, Rules};
+use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Receipt, Rules};
 use hollowcast_runtime::status::backlog_text;
 use tokio::time::timeout;
 
@@ -151,8 +151,7 @@ impl VersionArgs {
         if self.dry_run {
             let dry_run = draft.dry_run(options).await?;
             if dry_run.findings.is_empty() && dry_run.after.version() != dry_run.before.version() {
-                let is_complete = matches!(draft.records.content(), Content::Complete);
-                let holds = notes::of_next_version(draft.standby.dataset(), is_complete);
+                let holds = notes::of_next_version(draft.standby.dataset());
                 Box::pin(holds).await.into_iter().for_each(message);
             }
             return Ok(Finished::DryRun(dry_run));

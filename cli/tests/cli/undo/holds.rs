@@ -42,7 +42,7 @@ fn an_abort_holds_all_later_versions_semantics_21() {
 }
 
 #[test]
-fn a_rollback_holds_complete_records_but_no_change_semantics_21() {
+fn a_rollback_holds_all_later_versions_semantics_21() {
     let sandbox = with_first_version();
     publish(&sandbox, 2, &[]);
     publish(&sandbox, 666, &[]);
@@ -54,8 +54,25 @@ fn a_rollback_holds_complete_records_but_no_change_semantics_21() {
     serves(&sandbox, 2);
     sandbox.run("rollback", &["1"]).succeeds();
     serves(&sandbox, 1);
-    sandbox.run("set", &["tea", "price=3"]).succeeds();
-    serves(&sandbox, 3);
+    sandbox.run("set", &["tea", "price=3"]).fails(WITHHELD, &[&sandbox.pasteable("unpin URL 8")]);
+    nightly(&sandbox, 666, &[]).fails(WITHHELD, &[&sandbox.pasteable("unpin URL 9")]);
+    serves(&sandbox, 1);
+    nightly(&sandbox, 4, &[]).fails(WITHHELD, &[]);
+    sandbox.run("unpin", &["10"]).succeeds();
+    publish(&sandbox, 5, &[]);
+    serves(&sandbox, 5);
+}
+
+#[test]
+fn a_rollback_that_publishes_nothing_ends_held_too_semantics_21() {
+    let sandbox = with_bad_version();
+    sandbox.run("set", &["tea", "price=1"]).succeeds();
+    assert_eq!(sandbox.run("rollback", &["1"]).succeeds().stdout, "unchanged, version 3\n");
+    sandbox.run("pin", &["previous"]).fails(5, &["version 3, is itself a rollback"]);
+    // Consumers have these records, so the job has not failed.
+    nightly(&sandbox, 1, &[]).fails(0, &["holds all later versions", &sandbox.pasteable("unpin URL 3")]);
+    nightly(&sandbox, 666, &[]).fails(WITHHELD, &[]);
+    serves(&sandbox, 1);
 }
 
 #[test]
@@ -134,9 +151,9 @@ fn naming_a_rollback_does_not_release_the_version_after_it_semantics_21() {
     let sandbox = with_bad_version();
     sandbox.run("pin", &["1"]).succeeds();
     sandbox.run("rollback", &["1"]).succeeds();
-    publish(&sandbox, 667, &[]);
-    sandbox.run("set", &["tea", "price=2"]).succeeds();
-    sandbox.run("unpin", &["3"]).fails(5, &["version 4 follows a rollback"]);
+    nightly(&sandbox, 667, &[]).fails(WITHHELD, &[]);
+    sandbox.run("set", &["tea", "price=2"]).fails(WITHHELD, &[]);
+    sandbox.run("unpin", &["3"]).fails(5, &["also concerns versions after version 3"]);
     sandbox.run("unpin", &["4"]).succeeds();
     serves(&sandbox, 2);
 }
@@ -161,9 +178,14 @@ fn a_rollback_and_a_dry_run_announce_the_hold() {
     let sandbox = with_bad_version();
     let unpin = sandbox.pasteable("`hollowcast unpin URL VERSION`");
     sandbox.run("rollout back", &[]).fails(5, &[&sandbox.pasteable("`hollowcast pin URL previous`")]);
-    sandbox.run("rollback", &["1"]).fails(0, &["a complete file", &unpin]);
+    sandbox.run("rollback", &["1"]).fails(0, &["later versions wait", &unpin]);
+    let status = sandbox.run("status", &[]);
+    assert!(
+        status.code == 9 && status.stdout.contains("a rollback holds consumers at version 3"),
+        "{status:?}"
+    );
     nightly(&sandbox, 666, &["--dry-run"]).fails(0, &["would wait", &unpin, "rollback to version 1"]);
-    assert_eq!(sandbox.run("set", &["tea", "price=2", "--dry-run"]).succeeds().stderr, "");
+    sandbox.run("set", &["tea", "price=2", "--dry-run"]).fails(0, &["would wait", "rollback to version 1"]);
     sandbox.run("pin", &["3"]).succeeds();
     sandbox.run("set", &["tea", "price=2", "--dry-run"]).fails(0, &["would wait", "pinned by"]);
 }

@@ -43,7 +43,8 @@ pub async fn of_pinned_parts(dataset: &Dataset, entry: &LogEntry, ring: &str) ->
 
 /// Names the programs that will refuse the version to which a pin or a rollback sends the consumers of a ring.
 ///
-/// Each line says what works for that program. The error is a warning that the fields or the reports cannot be read.
+/// Each line says what works for that program. A silent consumer does not count, because it may be gone. The error is a
+/// warning that the fields or the reports cannot be read.
 pub async fn of_refusals(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Result<Vec<String>, String> {
     let version = entry.target(ring).version();
     let mut demand = Box::pin(Demand::read(dataset)).await;
@@ -54,9 +55,9 @@ pub async fn of_refusals(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Res
         return Err(unknown(failure));
     }
     let has_needs = |named: &NamedFields| named.needed.has_fields() || !named.present.0.is_empty();
-    demand
-        .readers
-        .retain(|reader| reader.target == version && reader.named.as_deref().is_some_and(has_needs));
+    demand.readers.retain(|reader| {
+        !reader.is_silent && reader.target == version && reader.named.as_deref().is_some_and(has_needs)
+    });
     if demand.readers.is_empty() {
         return Ok(Vec::new());
     }
@@ -66,9 +67,7 @@ pub async fn of_refusals(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Res
         let (lack, remedy) = match lacking.needs_values {
             false if version != entry.latest_version() => (
                 "has no field",
-                format!(
-                    "run `hollowcast rollback URL {version}`, which keeps the field in the schema, and then `hollowcast unpin URL`"
-                ),
+                format!("run `hollowcast rollback URL {version}`, which keeps the field in the schema"),
             ),
             false => {
                 ("has no field", "deploy it without that field, or publish a version that has it".to_owned())
@@ -154,20 +153,16 @@ pub fn of_publication(receipt: &Receipt, staging: &Staging) -> Vec<Message> {
 }
 
 /// Tells of the hold that the next version would meet. A store that fails now only costs the note.
-pub async fn of_next_version(dataset: &Dataset, is_complete: bool) -> Vec<String> {
+pub async fn of_next_version(dataset: &Dataset) -> Vec<String> {
     let Ok(chain) = Chain::open(dataset).await else { return Vec::new() };
     let (entry, everyone) = (chain.entry(), chain.entry().target(DEFAULT_RING));
-    let hold = match everyone.hold.as_ref().filter(|hold| !hold.reason.is_of_rollout()) {
-        Some(hold) => Some(held_text(everyone, hold)),
-        None if is_complete => {
-            let restored =
-                chain.readable(entry.latest).await.into_values().find_map(|newest| newest.restores);
-            restored.map(|version| format!("complete records follow the rollback to version {version}"))
+    match everyone.hold.as_ref().filter(|hold| !hold.reason.is_of_rollout()) {
+        Some(hold) => {
+            vec![format!(
+                "the version would wait for `hollowcast unpin URL VERSION`: {}",
+                held_text(everyone, hold)
+            )]
         }
-        None => None,
-    };
-    match hold {
-        Some(hold) => vec![format!("the version would wait for `hollowcast unpin URL VERSION`: {hold}")],
         None => holding_rollout(entry).map(|_| situation(entry)).into_iter().chain(outlook(entry)).collect(),
     }
 }
@@ -184,15 +179,21 @@ pub fn of_pace(entry: &LogEntry) -> Option<String> {
     })
 }
 
-/// Warns that an abort or a rollback keeps the newest version from consumers.
+/// Warns that an abort or a rollback keeps the newest version from consumers, or will keep the next one.
 fn withheld(entry: &LogEntry) -> Option<Message> {
     let (served, newest) = (entry.target(DEFAULT_RING).version(), entry.latest_version());
-    entry.withholds_newest().then(|| {
-        Message::new(format!(
+    let facts = if entry.withholds_newest() {
+        format!(
             "warning: version {newest} is published, but consumers do not get it; check it with \
              `hollowcast diff URL {served} {newest}`, and if it is good, "
-        )) + Advice::Unpin { ring: DEFAULT_RING.to_owned(), version: newest }
-    })
+        )
+    } else {
+        entry
+            .is_held_by_rollback()
+            .then_some("a rollback holds all later versions; if the source is fixed, ")?
+            .to_owned()
+    };
+    Some(Message::new(facts) + Advice::Unpin { ring: DEFAULT_RING.to_owned(), version: newest })
 }
 
 /// Tells why the staging had no effect on a cycle, if so.

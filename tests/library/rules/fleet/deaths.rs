@@ -181,5 +181,6 @@ async fn deaths_never_lead_to_a_version_that_was_withdrawn_while_the_host_was_do
     let world = world_with_bad_version().await;
     roll_back_to_first(&world).await;
     world.publish().await;
+    release_newest(&mut world.operator()).await;
     stays_after_two_deaths(&world, 4).await;
 }

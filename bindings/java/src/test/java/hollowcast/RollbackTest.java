@@ -102,6 +102,7 @@ class RollbackTest extends Fixture {
         run("rollback", "1");
         consumer.refresh();
         assertEquals(new Item(2.5, null), consumer.state().table(Item.class).get(1));
+        run("unpin", "3");
         upsert("{'id':2}");
         consumer.refresh();
         contains("Item.price", consumer.state().unfilledFields());
@@ -126,9 +127,8 @@ class RollbackTest extends Fixture {
         consumer.refresh();
         assertEquals(INITIAL, item(consumer, 1).values());
         assertNotSame(item(consumer, 1).tags, item(consumer, 1).tags);
-        publish(FULL + "\n" + FULL.replace("'id':1", "'id':2").replace("'Teapot'", "null") + "\n{'id':3}",
-                "--hold-back");
-        run("unpin");
+        run("unpin", "latest");
+        publish(FULL + "\n" + FULL.replace("'id':1", "'id':2").replace("'Teapot'", "null") + "\n{'id':3}");
         consumer.refresh();
         assertNull(item(consumer, 2).title);
         rejects("the value is null", () -> item(consumer, 3));
