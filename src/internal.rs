@@ -204,7 +204,6 @@ pub mod producer {
     pub use crate::producer::remembered::Remembered;
     pub use crate::producer::standby::StandbyListener;
     pub use crate::producer::validate::{RangeValidator, Scope};
-    pub use crate::producer::writer::written_defaults::WrittenDefaults;
 }
 
 pub mod reload {

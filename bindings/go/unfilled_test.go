@@ -3,6 +3,7 @@ package hollowcast_test
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -87,16 +88,16 @@ func TestANumberThatNobodyWroteIsNull(t *testing.T) {
 		before := consumer.State()
 		equal(t, item(before, 1).Field("stock").IsNull(), false)
 
-		h.run("publish", "--upsert", "Item="+h.file("new.jsonl", `{"id":3}`), "--allow-missing")
+		h.publish(`{"id":1}` + "\n" + `{"id":2}` + "\n" + `{"id":3}`)
 		state := refreshed(t, consumer)
-		for id, expected := range map[int]string{2: `{"Stock":7,"IsNew":true}`, 3: `{"Stock":null,"IsNew":null}`} {
-			var found optional
-			equal(t, item(state, id).Decode(&found), nil)
-			equal(t, asJSON(t, found), expected)
-		}
+		var found optional
+		equal(t, item(state, 1).Decode(&found), nil)
+		equal(t, asJSON(t, found), `{"Stock":null,"IsNew":null}`)
+		// The bytes of the first record are the same.
+		equal(t, len(slices.Collect(state.Table("Item").ChangesSince(before.Table("Item")))), 3)
 		equal(t, item(state, 3).String(), `{"id":3}`)
 		contains(t, item(state, 3).Decode(&struct{ Stock int }{}), "Item.stock has a null")
-		// The state from before the upsert keeps its 0.
+		// The state from before keeps its 0.
 		equal(t, item(before, 1).Field("stock").IsNull(), false)
 	}
 }

@@ -41,15 +41,15 @@ pub(super) struct Baseline {
     pub(super) lacking: FieldsByType,
     /// Those of them that maps lack, which may leave out their nulls.
     pub(super) sparse: FieldsByType,
-    /// The fields that stay unfilled whatever the cycle states. Empty unless the cycle is incremental.
-    pub(super) still_unfilled: FieldsByType,
+    /// The fields that at least one of the stated records has, for the same types.
+    pub(super) given: FieldsByType,
     /// Set in a rollback.
     pub(super) restored: Option<Restored>,
 }
 
 impl Baseline {
     fn new(parent: Arc<State>, break_reason: Option<String>) -> Self {
-        let (lacking, sparse, still_unfilled) = Default::default();
+        let (lacking, sparse, given) = Default::default();
         Self {
             parent,
             break_reason,
@@ -57,7 +57,7 @@ impl Baseline {
             stated: Vec::new(),
             lacking,
             sparse,
-            still_unfilled,
+            given,
             restored: None,
         }
     }
@@ -136,10 +136,7 @@ impl Newest {
         let published = self.state.schema();
         match kind {
             CycleKind::Full => baseline.find_relabelled(published)?,
-            CycleKind::Incremental => {
-                baseline.keep_checked_labels(published, published);
-                baseline.still_unfilled = self.unfilled();
-            }
+            CycleKind::Incremental => baseline.keep_checked_labels(published, published),
             CycleKind::Rollback(_) => baseline.keep_checked_labels(schema, published),
         }
         Ok(baseline)

@@ -9,6 +9,7 @@ use super::newest::{Baseline, Newest};
 use super::{Producer, Standby};
 use crate::format::{Manifest, Tags};
 use crate::schema::Schema;
+use crate::schema::stored_fields::filled_fields_of;
 use crate::store::Dataset;
 use crate::unfilled::{FieldsByType, UNFILLED, lacking_fields, next_list};
 
@@ -98,11 +99,7 @@ impl Baseline {
     pub(super) fn unfilled(&self, settings: &Settings, before: &FieldsByType) -> FieldsByType {
         let schema = self.parent.schema();
         let Some(restored) = &self.restored else {
-            let mut list = next_list(before, schema, &self.stated, |name| {
-                let own =
-                    settings.schema.find_type(name).map(|_| lacking_fields(schema, &settings.schema, name));
-                self.lacking.get(name).cloned().or_else(|| joined(own, settings.lacking.get(name)))
-            });
+            let mut list = next_list(before, schema, &self.stated, |name| self.lacking(settings, name));
             // An empty list would claim that all fields are filled.
             list.0.retain(|name, fields| {
                 !fields.is_empty() || !settings.caveats.uncertain_types.contains(name)
@@ -113,6 +110,23 @@ impl Baseline {
         next_list(&FieldsByType::default(), schema, &self.stated, |name| {
             let added_since = lacking_fields(schema, &restored.schema, name);
             joined(Some(added_since).filter(|fields| !fields.is_empty()), restored.unfilled.get(name))
+        })
+    }
+
+    /// Returns the fields that the stated records of a type lack, or `None` if their writer cannot tell.
+    fn lacking(&self, settings: &Settings, name: &str) -> Option<BTreeSet<String>> {
+        let own = &settings.schema;
+        let by_schema = || own.find_type(name).map(|_| lacking_fields(self.parent.schema(), own, name));
+        self.lacking.get(name).cloned().or_else(|| joined(by_schema(), settings.lacking.get(name)))
+    }
+
+    /// Returns the fields that at least one stated record of a type has.
+    pub(super) fn given(&self, settings: &Settings, name: &str) -> BTreeSet<String> {
+        let told = self.given.get(name).or(settings.caveats.given.get(name));
+        told.cloned().unwrap_or_else(|| {
+            self.lacking(settings, name).map_or_default(|lacking| {
+                filled_fields_of(self.parent.schema(), &FieldsByType::of_type(name, lacking), name)
+            })
         })
     }
 }

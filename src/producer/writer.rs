@@ -6,7 +6,6 @@ pub(crate) mod derived;
 mod lacking;
 #[cfg(feature = "serde")]
 mod serialized;
-pub(crate) mod written_defaults;
 
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,9 +22,8 @@ use crate::cache::Spool;
 use crate::error::Result;
 use crate::schema::{Labels, Schema, StructIndex, TypeIndex, node_id_of};
 use crate::state::{Key, NaturalKey, RowId, State, Table, check_key, natural_key_bytes};
-use crate::unfilled::{FieldsByType, Stated};
+use crate::unfilled::Stated;
 use crate::wire::{CopyError, CopyPlans, key_text};
-use written_defaults::{Watched, WrittenDefaults};
 
 /// Size of the first segment of a new record, which is on the stack. Larger records get more segments.
 const FIRST_SEGMENT_WORDS: usize = 128;
@@ -175,10 +173,6 @@ pub(super) struct CycleWriter {
     /// For each type, the fields that the program's own structs lack.
     #[cfg(feature = "serde")]
     lacking: Vec<lacking::Lacking>,
-    /// For each type, the defaults that would read as null.
-    defaults: Vec<WrittenDefaults>,
-    /// See [`Caveats::given`](super::gate::Caveats::given).
-    given: FieldsByType,
     /// Whether a record was refused. The cycle fails then, even if the closure ignores the error.
     has_failed: AtomicBool,
     pub(super) kind: CycleKind,
@@ -198,8 +192,6 @@ impl CycleWriter {
     pub(super) fn new(kind: CycleKind, settings: &Settings, baseline: Baseline, spool: Spool) -> Self {
         // The dataset may have more types than the producer's own schema.
         let (own, schema, tables) = (&settings.schema, baseline.parent.schema(), baseline.parent.tables());
-        let defaults =
-            tables.iter().map(|table| WrittenDefaults::new(schema, table.name(), &baseline.still_unfilled));
         let generated = own.types().iter().filter_map(|record_type| {
             Some((own.structure(record_type.structure).id, schema.find_type(&record_type.name)?))
         });
@@ -218,8 +210,6 @@ impl CycleWriter {
             has_records: tables.iter().map(|_| AtomicBool::new(false)).collect(),
             #[cfg(feature = "serde")]
             lacking: tables.iter().map(|_| lacking::Lacking::default()).collect(),
-            defaults: defaults.collect(),
-            given: settings.caveats.given.clone(),
             has_failed: AtomicBool::new(false),
             baseline,
             kind,
@@ -263,12 +253,7 @@ impl CycleWriter {
     }
 
     pub(super) fn put_words(&self, index: TypeIndex, words: &[u64]) -> Result<()> {
-        self.put_given(index, words, |field| self.given.contains(self.table(index).name(), &field.name))
-    }
-
-    /// Takes a record of which the caller knows whether an unfilled field `is_given`.
-    fn put_given(&self, index: TypeIndex, words: &[u64], is_given: impl Fn(&Watched) -> bool) -> Result<()> {
-        self.put_copy(index, |structure, message| self.plans.copy_words(structure, words, message), is_given)
+        self.put_copy(index, |structure, message| self.plans.copy_words(structure, words, message))
     }
 
     fn put<T: Owned + Introspect>(&self, fill: impl FnOnce(<T as Owned>::Builder<'_>)) -> Result<()> {
@@ -277,12 +262,7 @@ impl CycleWriter {
         let allocator = ScratchSpaceHeapAllocator::new(bytemuck::cast_slice_mut(&mut first));
         let mut builder = Builder::new(allocator.second_segment_words(2 * FIRST_SEGMENT_WORDS as u32));
         fill(builder.init_root::<<T as Owned>::Builder<'_>>());
-        // A builder does not show whether a field was set.
-        self.put_copy(
-            index,
-            |structure, message| self.plans.copy_builder(structure, &builder, message),
-            |_| false,
-        )
+        self.put_copy(index, |structure, message| self.plans.copy_builder(structure, &builder, message))
     }
 
     /// Takes the record whose canonical message `copy` appends to a buffer.
@@ -290,7 +270,6 @@ impl CycleWriter {
         &self,
         index: TypeIndex,
         copy: impl FnOnce(StructIndex, &mut Vec<u64>) -> Result<(), CopyError>,
-        is_given: impl Fn(&Watched) -> bool,
     ) -> Result<()> {
         let (schema, table) = (self.baseline.parent.schema(), self.table(index));
         // A store for each record would make the threads contend for the flag.
@@ -305,14 +284,7 @@ impl CycleWriter {
                 .map_err(StageError::from)
                 .and_then(|()| self.records.put(index.0 as usize, table, message, key));
             let key = || key_text(table.keys().kinds(), key);
-            put.map_err(|error| self.refuse(ProducerError::stage(table.name(), &key(), error)))?;
-            match self.defaults[index.0 as usize].find(schema, index, message, is_given) {
-                Some(field) => {
-                    let reason = field.refusal(&format!("the record {}", key()));
-                    Err(self.refuse(ProducerError::record(table.name(), reason)))
-                }
-                None => Ok(()),
-            }
+            put.map_err(|error| self.refuse(ProducerError::stage(table.name(), &key(), error)))
         })
     }
 

@@ -11,30 +11,28 @@ use super::shape::{Compound, Description, Shape};
 use crate::schema::stored_fields::fields_among;
 use crate::schema::{Field, Logical, Schema, Type};
 
-/// The stored fields that a Rust type lacks.
+/// The stored fields that a Rust type lacks and writes, under their names in manifests. A field is among both if two
+/// Rust structs share its stored struct, and only one has it.
 pub(crate) struct Coverage {
-    /// Under their names in manifests.
-    lacking: BTreeSet<String>,
+    pub(crate) lacking: BTreeSet<String>,
+    pub(crate) given: BTreeSet<String>,
 }
 
 impl Coverage {
     /// Compares `own` with the stored type of its plan. Fails if a value would not return equal.
     pub(crate) fn of(plan: &Plan, own: &Description) -> Mapped<Self> {
-        let mut walk = Walk { plan, seen: HashSet::new(), unused: Vec::new() };
+        let mut walk = Walk { plan, seen: HashSet::new(), unused: Vec::new(), used: Vec::new() };
         walk.value(Shape::Struct((own.fields)()), &plan.root).map_err(|error| within(error, own.name))?;
-        let lacking =
-            fields_among(&plan.schema, own.name, &walk.unused).into_iter().map(|it| it.name).collect();
-        Ok(Self { lacking })
+        let [lacking, given] = [walk.unused, walk.used].map(|members| {
+            fields_among(&plan.schema, own.name, &members).into_iter().map(|it| it.name).collect()
+        });
+        Ok(Self { lacking, given })
     }
 
     /// Does the same for the result of [`continued`](super::private::continued).
     pub(crate) fn in_schema(schema: &Schema, own: &Description) -> Mapped<Self> {
         let stored = schema.record_type(schema.find_type(own.name).expect("the schema was continued"));
         Self::of(&Plan::new(&schema.clone().into(), stored, own)?, own)
-    }
-
-    pub(crate) fn lacking_fields(&self) -> BTreeSet<String> {
-        self.lacking.clone()
     }
 }
 
@@ -45,6 +43,8 @@ struct Walk<'p> {
     seen: HashSet<usize>,
     /// The members that a Rust struct lacks.
     unused: Vec<&'p Field>,
+    /// The members that one has. A group counts through its members.
+    used: Vec<&'p Field>,
 }
 
 impl<'p> Walk<'p> {
@@ -78,6 +78,8 @@ impl<'p> Walk<'p> {
             // A variant that is no longer written gives no other record a wrong value.
             if field.discriminant.is_none() && !written.contains(field.shown_name()) {
                 self.unused.push(field);
+            } else if plan.schema.holds_value(field) {
+                self.used.push(field);
             }
         }
         Ok(())

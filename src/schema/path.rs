@@ -1,7 +1,7 @@
 //! Finds fields by their dotted names.
 
 use super::error::SchemaError;
-use super::model::{Field, FieldPath, Schema, StructDefinition, StructIndex, Type, TypeIndex};
+use super::model::{Field, FieldKind, FieldPath, Schema, StructDefinition, StructIndex, Type, TypeIndex};
 
 impl Schema {
     /// Finds the field at the dotted `path` in a record type.
@@ -42,6 +42,11 @@ impl Schema {
             && value.name == "value"
             && !matches!(value.value_type(), None | Some(Type::Void));
         is_optional.then_some(value)
+    }
+
+    /// Tells whether a field holds one value, as all do except the groups that are not optional.
+    pub(crate) fn holds_value(&self, field: &Field) -> bool {
+        !matches!(field.kind, FieldKind::Group(group) if self.optional_value(group).is_none())
     }
 
     /// Finds the field at the dotted `path` in a struct.

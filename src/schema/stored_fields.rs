@@ -17,8 +17,8 @@ pub struct StoredField<'s> {
     pub owner: StructIndex,
     /// The field itself; for an optional group, its value.
     pub field: &'s Field,
-    /// What is stored if it is not filled, such as "0". `None` if that is null.
-    pub default: Option<&'static str>,
+    /// Whether it is stored as null if it is not filled, and not as 0 or another default.
+    pub can_be_null: bool,
     /// Whether it belongs to a member of a union, which another member may replace.
     pub is_variant: bool,
     /// Its logical type.
@@ -47,8 +47,7 @@ impl<'s> StoredField<'s> {
 
     /// Tells whether the field cannot be null, and has no default of its own.
     pub(crate) fn reads_as_zero(&self) -> bool {
-        self.default.is_some()
-            && matches!(self.field.kind, FieldKind::Slot { default: DefaultValue::Zero, .. })
+        !self.can_be_null && matches!(self.field.kind, FieldKind::Slot { default: DefaultValue::Zero, .. })
     }
 
     /// Returns the struct that the field holds, directly or in lists.
@@ -163,9 +162,9 @@ fn add_fields<'s>(
         let path = format!("{prefix}{}", field.shown_name());
         let is_in_union = is_in_union || field.discriminant.is_some();
         let label = schema.logical(schema.structure(holder), field);
-        let (field, default) = match &field.kind {
+        let (field, can_be_null) = match &field.kind {
             FieldKind::Group(group) => match schema.optional_value(*group) {
-                Some(value) => (value, None),
+                Some(value) => (value, true),
                 None => {
                     let inner = &schema.structure(*group).fields;
                     add_fields(schema, (owner, *group), inner, &format!("{path}."), is_in_union, found);
@@ -173,20 +172,14 @@ fn add_fields<'s>(
                 }
             },
             FieldKind::Slot { value_type: Type::Void, .. } => continue,
-            FieldKind::Slot { .. } if is_in_union => (field, None),
-            FieldKind::Slot { value_type, default, .. } => (field, default_text(value_type, default)),
+            FieldKind::Slot { .. } if is_in_union => (field, true),
+            FieldKind::Slot { value_type, default, .. } => {
+                let is_pointer =
+                    matches!(value_type, Type::Text | Type::Data | Type::List(_) | Type::Struct(_));
+                (field, is_pointer && *default == DefaultValue::Zero)
+            }
         };
         let name = format!("{}.{path}", schema.structure(owner).name);
-        found.push(StoredField { name, path, owner, field, default, is_variant: is_in_union, label });
-    }
-}
-
-fn default_text(value_type: &Type, default: &DefaultValue) -> Option<&'static str> {
-    match value_type {
-        _ if *default != DefaultValue::Zero => Some("its default"),
-        Type::Text | Type::Data | Type::List(_) | Type::Struct(_) => None,
-        Type::Bool => Some("false"),
-        Type::Enum(_) => Some("the first value of its enum"),
-        _ => Some("0"),
+        found.push(StoredField { name, path, owner, field, can_be_null, is_variant: is_in_union, label });
     }
 }

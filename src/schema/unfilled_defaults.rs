@@ -19,7 +19,7 @@ impl UnfilledDefaults {
         let mut marked = HashSet::new();
         for (type_name, names) in &unfilled.0 {
             let fields = fields_of(schema, type_name).into_iter();
-            let fields = fields.filter(|stored| stored.default.is_some() && names.contains(&stored.name));
+            let fields = fields.filter(|stored| !stored.can_be_null && names.contains(&stored.name));
             marked.extend(fields.map(|stored| std::ptr::from_ref(stored.field)));
         }
         if marked.is_empty() {
@@ -50,6 +50,27 @@ impl Schema {
     pub(crate) fn with_null_defaults(&self, unfilled: &FieldsByType) -> Option<Self> {
         let unfilled_defaults = UnfilledDefaults::new(self, unfilled);
         (unfilled_defaults != self.unfilled_defaults).then(|| Self { unfilled_defaults, ..self.clone() })
+    }
+
+    /// Tells whether a field that a type has in both schemas reads its default as null in only one of them.
+    pub(crate) fn has_other_nulls(&self, other: &Self, type_name: &str) -> bool {
+        self.unfilled_defaults != other.unfilled_defaults && {
+            let [own, others] = [self, other].map(|schema| schema.marks_of(type_name));
+            own.iter().any(|(name, is_marked)| others.get(name).is_some_and(|other| other != is_marked))
+        }
+    }
+
+    /// Returns the name of each field of a type, and whether it is marked.
+    fn marks_of(&self, type_name: &str) -> BTreeMap<String, bool> {
+        let marked = self.structs().iter().flat_map(|parent| {
+            parent
+                .fields
+                .iter()
+                .filter(move |field| self.default_is_null(parent, field))
+                .map(std::ptr::from_ref)
+        });
+        let (marked, fields): (HashSet<_>, _) = (marked.collect(), fields_of(self, type_name));
+        fields.into_iter().map(|it| (it.name, marked.contains(&std::ptr::from_ref(it.field)))).collect()
     }
 }
 

@@ -1,5 +1,7 @@
 //! Comparison of two states.
 
+use std::sync::OnceLock;
+
 use rayon::prelude::*;
 
 use super::json::FieldComparison;
@@ -36,6 +38,7 @@ impl<'s> Difference<'s> {
     /// Compares all types of two states, which can be any two versions.
     ///
     /// Looks up each record of one state in the other, in parallel. If a delta led from one to the other, this costs time proportional to the changes.
+    /// If a field has stopped or resumed being populated, all records of its type are compared, because a 0 may have become null.
     /// A type that only one state has is empty in the other. Of a partial type, the parts are compared.
     ///
     /// # Errors
@@ -83,8 +86,9 @@ pub enum RecordPair<'s> {
 pub struct Comparison<'s> {
     older: &'s State,
     newer: &'s State,
-    /// Compares records whose schemas are incompatible, since equal words can then have different meanings.
-    by_fields: Option<FieldComparison>,
+    is_break: bool,
+    /// Compares records whose equal words can have different meanings: across a break, or where a 0 is null on one side.
+    by_fields: OnceLock<FieldComparison>,
 }
 
 impl<'s> Comparison<'s> {
@@ -92,8 +96,7 @@ impl<'s> Comparison<'s> {
     #[must_use]
     pub fn new(older: &'s State, newer: &'s State) -> Self {
         let is_break = matches!(older.schema().compatibility(newer.schema()), Compatibility::Break(_));
-        let by_fields = is_break.then(|| FieldComparison::new(older.schema(), newer.schema()));
-        Self { older, newer, by_fields }
+        Self { older, newer, is_break, by_fields: OnceLock::new() }
     }
 
     /// Returns the names of the types that either state has.
@@ -115,34 +118,40 @@ impl<'s> Comparison<'s> {
         append: impl Fn(&mut T, T) + Send + Sync,
     ) -> Result<T> {
         let (older, newer) = (Side::of(self.older, name), Side::of(self.newer, name));
-        if let (Some(older), Some(newer), None) = (older, newer, &self.by_fields)
+        let (before, after) = (self.older.schema(), self.newer.schema());
+        let by_fields = (self.is_break || before.has_other_nulls(after, name))
+            .then(|| self.by_fields.get_or_init(|| FieldComparison::new(before, after)));
+        if let (Some(older), Some(newer), None) = (older, newer, by_fields)
             && older.table.fingerprint() == newer.table.fingerprint()
         {
             return Ok(start());
         }
-        let differ = |row: Row<'_>, other_row: Row<'_>, message: &mut Vec<u64>| match (
-            &self.by_fields,
-            older,
-            newer,
-        ) {
-            (Some(fields), Some(older), Some(newer)) => other_row.with_record(|other| {
-                let older = (older.structure, other);
-                row.with_record(|record| {
-                    Ok(!fields.differences(older, (newer.structure, record))?.is_empty())
-                })
-            }),
-            _ => {
-                message.clear();
-                row.with_record(|record| gather(record, message))?;
-                Ok(!other_row.with_record(|other| row_equals(other, message)))
-            }
-        };
-        let written = |(row, other_row): (_, Option<_>)| match other_row {
+        let differ =
+            |row: Row<'_>, other_row: Row<'_>, message: &mut Vec<u64>| match (by_fields, older, newer) {
+                (Some(fields), Some(older), Some(newer)) => other_row.with_record(|other| {
+                    let older = (older.structure, other);
+                    row.with_record(|record| {
+                        Ok(!fields.differences(older, (newer.structure, record))?.is_empty())
+                    })
+                }),
+                _ => {
+                    message.clear();
+                    row.with_record(|record| gather(record, message))?;
+                    Ok(!other_row.with_record(|other| row_equals(other, message)))
+                }
+            };
+        // Without a key, a record that reads differently is another record.
+        let replaces = by_fields.is_some() && newer.is_some_and(|newer| newer.table.keys().is_keyless());
+        let written = |(row, other_row): (_, Option<_>)| match other_row.filter(|_| !replaces) {
             None => RecordPair::Added(row),
             Some(other_row) => RecordPair::Changed(other_row, row),
         };
-        let written = unmatched(newer, older, &differ).map(|found| found.map(written));
-        let removed = unmatched(older, newer, &|_, _, _| Ok(false));
+        let is_replaced = |row: Row<'_>, newer_row: Row<'_>, message: &mut Vec<u64>| match replaces {
+            true => differ(newer_row, row, message),
+            false => Ok(false),
+        };
+        let written = unmatched(newer, older, by_fields.is_none(), &differ).map(|found| found.map(written));
+        let removed = unmatched(older, newer, !replaces, &is_replaced);
         let removed = removed.map(|found| found.map(|(row, _)| RecordPair::Removed(row)));
         let folded = written.chain(removed).try_fold(&start, |mut all, pair| {
             add(&mut all, pair?)?;
@@ -171,13 +180,18 @@ impl<'s> Side<'s> {
 }
 
 /// Finds the rows of one table whose key is missing in the other table, or has a row that `differ`s there, with that row.
+///
+/// If it `skips_shared`, it does not look at the rows that both tables have in the same memory.
 fn unmatched<'s: 'd, 'd>(
     from: Option<Side<'s>>,
     other: Option<Side<'s>>,
+    skips_shared: bool,
     differ: &'d (impl Fn(Row<'s>, Row<'s>, &mut Vec<u64>) -> Result<bool> + Sync),
 ) -> impl ParallelIterator<Item = Result<(Row<'s>, Option<Row<'s>>)>> + 'd {
     let rows = from.into_par_iter().flat_map(move |Side { table, .. }| {
-        table.par_rows_unlike(other.map(|other| other.table)).map(move |row| (table, row))
+        table
+            .par_rows_unlike(other.filter(|_| skips_shared).map(|other| other.table))
+            .map(move |row| (table, row))
     });
     let unmatched =
         rows.map_init(Default::default, move |(message, key): &mut (Vec<_>, Vec<_>), (table, row)| {

@@ -80,7 +80,7 @@ pub fn refused_losses(
                 );
             }
             let with_values: HashSet<_> = with_values.into_iter().map(|field| field.name).collect();
-            fields.retain(|field| field.default.is_some() || with_values.contains(&field.name));
+            fields.retain(|field| !field.can_be_null || with_values.contains(&field.name));
         } else {
             retain_with_values(&mut fields, type_name, newest, next);
         }

@@ -24,17 +24,17 @@ fn items(count: usize) -> Schema {
 }
 
 #[test]
-fn fields_have_names_and_defaults() {
+fn fields_have_names_and_tell_whether_they_can_be_null() {
     let schema = items(4);
-    let found: Vec<_> = fields_of(&schema, "Item").into_iter().map(|it| (it.name, it.default)).collect();
+    let found: Vec<_> = fields_of(&schema, "Item").into_iter().map(|it| (it.name, it.can_be_null)).collect();
     let expected = [
-        ("Item.id", Some("0")),
-        ("Item.price", Some("0")),
-        ("Item.stock", None),
-        ("Item.size", None),
-        ("Item.Size.cm", Some("0")),
+        ("Item.id", false),
+        ("Item.price", false),
+        ("Item.stock", true),
+        ("Item.size", true),
+        ("Item.Size.cm", false),
     ];
-    assert_eq!(found, expected.map(|(name, default)| (name.to_owned(), default)));
+    assert_eq!(found, expected.map(|(name, can_be_null)| (name.to_owned(), can_be_null)));
 }
 
 #[test]

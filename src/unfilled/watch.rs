@@ -69,8 +69,7 @@ impl FieldWatch {
     /// Adds the fields of generated code, whose getters return a default for a number that the version does not fill.
     pub(crate) fn name_generated(&self, own: &Schema) {
         for record_type in own.types() {
-            let fields =
-                fields_of(own, &record_type.name).into_iter().filter(|field| field.default.is_some());
+            let fields = fields_of(own, &record_type.name).into_iter().filter(|field| !field.can_be_null);
             let fields = FieldsByType::of_type(&record_type.name, fields.map(|field| field.name));
             self.locked().never_null.merge(fields);
         }

@@ -11,6 +11,7 @@ use super::chain::Chain;
 use super::content::{Content, Counts, KnownVersion};
 use super::editions::SchemaForm;
 use super::kind::Growth;
+use super::value::Value;
 
 /// The expected version.
 pub(crate) struct Expected {
@@ -48,11 +49,19 @@ impl Chain {
         let growths = self.growths_of_next(form, restored.as_deref());
         let drops = self.growths_before(form).iter().zip(&growths).any(|(before, after)| before > after);
         let (before, is_break) = (self.baseline(form), self.is_break(form));
+        if let Err(error) = &outcome
+            && self.is_mixed(error, form)
+        {
+            assert!(!matches!(kind, CycleKind::Rollback(_)), "{error}");
+            self.tally.count("refused a partly populated field");
+            return self.check_producer("failing");
+        }
         let outcome = outcome.unwrap_or_else(|error| panic!("version {}: {error}", self.newest() + 1));
         // A producer that begins or ceases to fill a field publishes that, even with the same records.
         let unfilled = self.producer().unfilled_fields();
         let has_new_list = !unfilled.iter().eq(self.unfilled.iter());
         self.unfilled = unfilled;
+        self.check_unfilled(&content, form);
         assert_eq!(
             matches!(outcome, CycleOutcome::Unchanged(_)),
             !is_break && !drops && !has_new_list && before == content,
@@ -118,6 +127,38 @@ impl Chain {
             let restored =
                 self.versions.iter().position(|known| known.number == version.0).expect("it is known");
             self.targets.roll_back(restored, self.versions.len() - 1, is_held_back);
+        }
+    }
+
+    /// Whether a cycle was refused because only some records would have a field. That takes two different growths.
+    fn is_mixed(&self, error: &Error, form: SchemaForm) -> bool {
+        let is_older = self.versions.iter().any(|version| version.form.growth > form.growth);
+        error.to_string().contains("all records must have them or none")
+            && (is_older || self.unfilled.has_fields())
+    }
+
+    /// Checks that no record has a value in an unfilled field that cannot be null (semantics 38).
+    fn check_unfilled(&self, content: &Content, form: SchemaForm) {
+        fn has_weight(value: &Value) -> bool {
+            match value {
+                Value::List(elements) => elements.iter().any(has_weight),
+                Value::Struct(members) => members.get(2).is_some_and(|weight| *weight != Value::Int(0)),
+                _ => false,
+            }
+        }
+        let names = self.unfilled.names();
+        for (shape, records) in self.editions.edition(form).shape.types.iter().zip(&content.0) {
+            for record in records.values() {
+                for (field, value) in shape.fields.iter().zip(&record.0[shape.key.fields().len()..]) {
+                    let name = format!("{}.{}", shape.name, field.name);
+                    let is_unfilled = field.absent() != Value::Null && names.contains(&name[..]);
+                    assert!(
+                        !is_unfilled || *value == field.absent(),
+                        "{name} is unfilled, but has {value:?}"
+                    );
+                    assert!(!names.contains("Part.weight") || !has_weight(value), "{name} has a weight");
+                }
+            }
         }
     }
 

@@ -61,6 +61,22 @@ test("require refuses a version that does not populate a needed field", async (t
   for (const consumer of following) assert.equal((await consumer.refresh()).version, 4);
 });
 
+test("a zero that becomes null is a change, although its bytes stay", async (t) => {
+  const dataset = new Dataset(t);
+  const lines = "table Item Item id\nstruct Item\nfield id Int32 required\n";
+  const publish = (record, fields) => {
+    const declared = ["--declare", dataset.file("lines", lines + fields), "--allow-missing"];
+    return dataset.command("publish", `Item=${dataset.file("in.jsonl", JSON.stringify(record))}`, ...declared);
+  };
+  await publish({ id: 1, quota: 0 }, "field quota Int32 required\n");
+  const consumer = await dataset.open({ trackReferences: ["Item"] });
+  const old = consumer.state;
+  await publish({ id: 1 }, "");
+  const next = await consumer.refresh();
+  assert.equal([...next.deepChangesSince(old, "Item")].length, 1);
+  assert.equal([...old.deepChangesSince(next, "Item")].length, 1);
+});
+
 test("an optional field that the version lacks reads as null", async (t) => {
   const { dataset } = await grown(t);
   const optional = { later: "Int64", "size.mm": "Int64", "box.side": "Int64" };

@@ -2,7 +2,7 @@
 
 import random
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, make_dataclass
 from datetime import date, timedelta
 
 import pytest
@@ -330,3 +330,22 @@ def test_what_cannot_work_fails_the_start(records):
     state = hollowcast.open("catalogue").state()
     with pytest.raises(hollowcast.InvalidError, match="track"):
         Change(state, state).keys("Package", deep=True)
+
+
+def test_a_zero_that_becomes_null_is_a_change_and_so_are_its_referrers():
+    shop, bare = (
+        make_dataclass("Shop", [("id", int), ("is_open", bool)]),
+        make_dataclass("Shop", [("id", int)]),
+    )
+    hollowcast.publish("sales", [shop(1, is_open=False)], key="id")
+    sales = [{"id": 7, "shop": 1}]
+    hollowcast.publish("sales", sales, type="Sale", key="id", new_type=True, references={"Sale.shop": "Shop"})
+    with hollowcast.open("sales", track_references="Sale") as consumer:
+        for shops in [bare(1)], [shop(1, is_open=False)]:
+            old = consumer.state()
+            hollowcast.publish("sales", shops, allow_missing="is_open")
+            consumer.refresh()
+            change = Change(old, consumer.state())
+            assert list(change.keys("Shop").changed) == [1]
+            assert list(change.keys("Sale").changed) == []
+            assert list(change.keys("Sale", deep=True).changed) == [7]

@@ -153,7 +153,11 @@ fn the_lines_of_generated_code_continue_their_dataset_and_make_a_new_one() {
     // The program fills the fields that the file has lacked, and only that makes a version.
     let schema = first.run("schema", &[]).stdout;
     publish(&first, &lines, &[("", "All", record)], &[]).succeeds();
-    assert_eq!(first.run("diff", &["1", "2"]).succeeds().stdout, "");
+    let diff = first.run("diff", &["1", "2"]).succeeds().stdout;
+    assert!(
+        diff.contains("int8: null -> 0") && diff.lines().skip(1).all(|it| it.contains(": null -> ")),
+        "{diff}"
+    );
     assert_eq!(first.run("schema", &[]).stdout, schema);
     let lines = expectation(&first);
     assert_eq!(publish(&first, &lines, &[("", "All", record)], &["--json"]).json()["outcome"], "unchanged");
@@ -244,7 +248,8 @@ fn a_lost_field_that_would_be_invented_is_refused_until_that_is_allowed() {
         };
         items(&sandbox, &later, r#"{"id":1}"#, &["--accept-break"]).fails(3, &[problem, "--allow-missing"]);
         upsert(2, &[][..]).fails(3, &[problem]);
-        upsert(2, &["--allow-missing"]).succeeds();
+        upsert(2, &["--allow-missing"]).fails(3, &["the changes lack them"]);
+        items(&sandbox, &later, r#"{"id":1}"#, &["--allow-missing"]).succeeds();
         assert_eq!(upsert(3, &[]).succeeds().stderr, "");
         assert!(!sandbox.run("versions", &["--json"]).succeeds().stdout.contains("unwritten"));
     }

@@ -112,7 +112,7 @@ fn a_member_of_a_union_is_kept_until_another_one_is_set() {
     let sandbox = Sandbox::new();
     let schema = compiled_schema("tiles");
     sandbox
-        .publish("1.jsonl", r#"{"at":{"x":1},"name":"a","picture":"AAE="}"#, &["--schema", &schema])
+        .publish("1.jsonl", r#"{"at":{"x":1,"y":0},"name":"a","picture":"AAE="}"#, &["--schema", &schema])
         .succeeds();
     let set = |value: &str| {
         sandbox.run("set", &["1,a", value]).succeeds();

@@ -131,6 +131,7 @@ fn a_member_that_no_record_has_is_a_loss_and_reads_as_null() {
     sandbox.publish("items.jsonl", &record, &[]).fails(3, &["--allow-missing=quota"]);
     sandbox.publish("items.jsonl", &record, &["--allow-missing=quota"]).succeeds();
     let changes = lacking(r#""quota":0,"#).replace(r#""quota":0"#, r#""quota":5"#);
-    sandbox.change("--upsert", "items.jsonl", &changes, &[]).succeeds();
+    sandbox.change("--upsert", "items.jsonl", &changes, &[]).fails(3, &["only the changes have them: quota"]);
+    sandbox.change("--upsert", "items.jsonl", &changes.replace(r#""quota":5,"#, ""), &[]).succeeds();
     assert_eq!(sandbox.run("get", &["2"]).json()["quota"], json!(null));
 }

@@ -131,8 +131,8 @@ async fn a_renamed_field_does_not_become_zero() -> Result<()> {
 }
 
 #[tokio::test]
-async fn only_a_struct_that_has_an_unfilled_field_cannot_write_its_zero() -> Result<()> {
-    #[derive(Record)]
+async fn all_structs_of_a_type_must_agree_on_a_field_that_cannot_be_null() -> Result<()> {
+    #[derive(Serialize, Record)]
     #[hollowcast(name = "Item")]
     struct Bare {
         #[hollowcast(key)]
@@ -144,13 +144,19 @@ async fn only_a_struct_that_has_an_unfilled_field_cannot_write_its_zero() -> Res
     producer.declare::<Bare>()?;
     assert_delta(producer.cycle(|writer| writer.add_record(&Bare { id: 1 })).await);
 
-    let zero = producer.incremental(|writer| writer.upsert_record(&Item { id: 2, value: 0_u8 })).await;
-    assert_refused(zero, &["the record 2 sets value to 0, which would read as null"]);
-    let mixed = producer.incremental(|writer| {
-        writer.upsert_record(&Item { id: 2, value: 7_u8 })?;
-        writer.upsert_record(&Bare { id: 3 })
+    let zero = producer.incremental(|writer| writer.upsert_record(&Item { id: 1, value: 0_u8 })).await;
+    assert_refused(zero, &["only the changes have them: value;"]);
+    let mixed = producer.cycle(|writer| {
+        writer.add_record(&Item { id: 1, value: 7_u8 })?;
+        writer.add_record(&Bare { id: 2 })
     });
-    assert_delta(mixed.await);
+    assert_refused(mixed.await, &["only a part of the source has them: value;"]);
+    let mixed = producer.cycle(|writer| {
+        writer.add_serialized("Item", &Item { id: 1, value: 7_u8 })?;
+        writer.add_serialized("Item", &Bare { id: 2 })
+    });
+    assert_refused(mixed.await, &["only a part of the source has them: value;"]);
+    assert_delta(producer.incremental(|writer| writer.upsert_record(&Bare { id: 3 })).await);
     Ok(())
 }
 

@@ -81,6 +81,10 @@ async fn each_user_of_a_shared_struct_must_fill_it() -> Result<()> {
     fixture.publish().all(&items([Order { billing: HOME, shipping: vec![HOME] }])).await?;
     let split = items([Order { billing: HOME, shipping: vec![floor] }]);
     assert_refused(fixture.publish().all(&split).await, &["lacks these fields: value.", ".zip;"]);
+    assert_refused(
+        fixture.publish().allow_missing().all(&split).await,
+        &["only a part of the source has them"],
+    );
     let flattened = || Flattened { zip: 7, rest: floor };
     let split = items([Order { billing: floor, shipping: vec![flattened()] }]);
     assert_refused(fixture.publish().all(&split).await, &["lacks these fields: value.", ".zip;"]);
@@ -169,7 +173,7 @@ async fn a_new_type_must_keep_those_that_it_leaves_behind() -> Result<()> {
 
 #[tokio::test]
 async fn records_that_were_not_declared_show_what_they_lack() -> Result<()> {
-    let lacking = Item { id: 2, value: Floor { floor: 3 } };
+    let lacking = Item { id: 1, value: Floor { floor: 3 } };
     for is_serialized in [false, true] {
         let fixture = Fixture::new();
         fixture.publish().all(&items([HOME])).await?;
@@ -179,9 +183,14 @@ async fn records_that_were_not_declared_show_what_they_lack() -> Result<()> {
                 true => writer.upsert_serialized("Item", &lacking),
                 false => writer.upsert_record(&lacking),
             });
+            assert_refused(upserted.await, &["the changes lack them: value.zip;"]);
+            let stated = producer.cycle(|writer| match is_serialized {
+                true => writer.add_serialized("Item", &lacking),
+                false => writer.add_record(&lacking),
+            });
             match allowed {
-                "value.zip" => assert_delta(upserted.await),
-                _ => assert_refused(upserted.await, &[r#"`allow_missing("value.zip")`"#]),
+                "value.zip" => assert_delta(stated.await),
+                _ => assert_refused(stated.await, &[r#"`allow_missing("value.zip")`"#]),
             }
             producer.stop().await;
         }

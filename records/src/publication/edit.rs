@@ -2,16 +2,18 @@
 
 use hollowcast::advice::{Advice, Message};
 use hollowcast::internal::producer::Caveats;
-use hollowcast::internal::unfilled::{FieldsByType, fields_among};
+use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::schema::{FieldKind, FieldPath, Logical, Schema, Type, TypeIndex};
 use hollowcast::state::{Row, Table};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Error, ErrorKind, Result};
 use serde_json::Value;
 
+use super::losses::Lacking;
+use super::members::{Differences, Zeroed};
 use super::types::TypeInput;
 use super::{Content, InputOptions, OptionsError, Records};
-use crate::ingest::{Format, KeyParser, Source};
+use crate::ingest::{Format, KeyParser, Source, observe};
 use crate::{RecordKey, record_json};
 
 /// Prepares changes to existing records of a table. Keys are written as [`KeyParser`] reads them.
@@ -68,19 +70,14 @@ impl<'s> Edit<'s> {
         }
         let (mut input, line) = (TypeInput::new(type_name), record.to_string());
         input.sources.push(Source::spooled("command line", &mut line.as_bytes(), Some(Format::JsonLines))?);
-        let caveats = Caveats { given: self.given(&paths), ..Caveats::default() };
-        Ok(Records { caveats, ..changes(input) })
-    }
-
-    /// Returns the stored fields at `paths`. A value for a whole group may leave out some of its fields.
-    fn given(&self, paths: &[FieldPath]) -> FieldsByType {
-        let (structure, type_name) = (self.schema.record_type(self.index).structure, self.table.name());
-        let fields = paths.iter().map(|path| self.schema.holder(structure, path).1);
-        let fields: Vec<_> = fields.filter(|field| field.value_type().is_some()).collect();
-        FieldsByType::of_type(
-            type_name,
-            fields_among(self.schema, type_name, &fields).into_iter().map(|it| it.name),
-        )
+        let differences = Differences::of(&observe(&input.sources, &|_| {})?, schema, type_name);
+        // Only a stored object supplies the members that the values leave out. A list is replaced as a whole.
+        let stored: Value = serde_json::from_str(stored.get()).unwrap_or_default();
+        let is_new =
+            |it: &Zeroed| it.is_nested && it.column.split('.').fold(&stored, |at, name| &at[name]).is_null();
+        input.lacking = Some(Lacking { fields: differences.invented(schema, is_new), ..Lacking::default() });
+        let given = FieldsByType::of_type(type_name, differences.present);
+        Ok(Records { caveats: Caveats { given, ..Caveats::default() }, ..changes(input) })
     }
 
     /// Returns the bytes of a key, and its record.

@@ -36,9 +36,7 @@ pub(super) struct Lacking {
 
 impl LossCheck<'_> {
     /// Refuses a complete table that lacks a column of another file of its type. JSON may omit nulls.
-    ///
-    /// Returns the columns that some table lacks.
-    pub(super) fn narrow_columns(self, input: &TypeInput, files: &[ObjectShape]) -> Result<BTreeSet<String>> {
+    pub(super) fn refuse_narrow(self, input: &TypeInput, files: &[ObjectShape]) -> Result<()> {
         let names =
             |file: &ObjectShape| file.members().iter().map(|it| it.name.clone()).collect::<BTreeSet<_>>();
         let all: BTreeSet<_> = files.iter().flat_map(names).collect();
@@ -60,7 +58,7 @@ impl LossCheck<'_> {
         let refused =
             narrow.iter().filter(|column| is_guarded && !unfilled.contains(*column) && !is_named(column));
         let Some(column) = refused.min_by_key(|column| fields_of(column).is_none()) else {
-            return Ok(narrow);
+            return Ok(());
         };
         let lacks = |file: &ObjectShape| file.side.seen() && !names(file).contains(column);
         let (source, file) = (input.sources.iter().zip(files))
@@ -183,9 +181,7 @@ impl LossCheck<'_> {
         let listed = self.remembered.unfilled.get(&input.name).cloned().unwrap_or_default();
         let (differences, columns) =
             (Differences::of(records, schema, &input.name), top_level_fields(schema, &input.name));
-        let is_narrow = |column: &str| input.narrow.get().is_some_and(|narrow| narrow.contains(column));
-        let narrow =
-            columns.iter().filter(|(column, _)| is_narrow(column)).flat_map(|(_, fields)| fields.clone());
+        caveats.given.merge(FieldsByType::of_type(&input.name, differences.present.clone()));
         let omitted =
             differences.lacking(|it| self.remembered.has_accepted_omission(&input.name, &it.column));
         caveats.accepted.merge(FieldsByType::of_type(&input.name, omitted));
@@ -194,15 +190,14 @@ impl LossCheck<'_> {
             let sparse = differences.lacking(|it| input.is_json() || it.is_nested && !input.has_only_types());
             caveats.sparse.merge(FieldsByType::of_type(&input.name, sparse));
             let mut fields = differences.lacking(|_| true);
-            fields.extend(narrow);
+            fields.extend(input.lacking_in_part(schema, |_| true));
             // Files without columns say nothing about them.
             let fields = if records.members().is_empty() { listed } else { fields };
             input.lacking = Some(Lacking { fields, refused: BTreeSet::new() });
             return;
         }
         let mut fields = differences.lacking(|missing| !missing.is_nested);
-        fields.extend(narrow);
-        caveats.given.merge(FieldsByType::of_type(&input.name, &differences.given() - &fields));
+        fields.extend(input.lacking_in_part(schema, |missing| !missing.is_nested));
         let is_merge = self.options.content == Content::Merges;
         let (mut accepted, allowed) = (listed, self.options.allowed_missing());
         if !is_merge && !allowed.any_lacking {
@@ -224,9 +219,12 @@ impl LossCheck<'_> {
             if !lost.iter().any(is_allowed) || !self.adds_partial_record(input, schema) {
                 fields.clear();
             }
+            // A merge replaces a list as a whole.
+            fields.extend(differences.invented(schema, |zeroed| zeroed.column.contains("[]")));
         } else {
             // A few records of JSON often lack a member that others have, and null is then no invented value.
             fields.extend(differences.lacking(|missing| !(missing.may_be_null && input.is_json())));
+            fields.extend(input.lacking_in_part(schema, |_| true));
         }
         allow(input, &(&accepted | &named));
         let refused = &lost - &named;
@@ -266,6 +264,30 @@ impl LossCheck<'_> {
 }
 
 impl TypeInput {
+    /// Returns the `chosen` fields that a file or a column lacks, whether or not the others have them.
+    ///
+    /// Of the fields that can be null, only the top-level columns of tables count. JSON has no fixed columns, so there
+    /// one that leaves a member out is like an object that does.
+    fn lacking_in_part(&self, schema: &Schema, chosen: impl Fn(&Missing) -> bool) -> BTreeSet<String> {
+        let stored = fields_of(schema, &self.name).into_iter();
+        let required: BTreeSet<_> = stored.filter(|it| !it.can_be_null).map(|it| it.name).collect();
+        let (files, mut found) = (self.files.get().into_iter().flatten(), BTreeSet::new());
+        for (source, file) in
+            self.sources.iter().zip(files).filter(|(it, file)| file.side.seen() || it.has_only_types())
+        {
+            let differences = Differences::of(file, schema, &self.name);
+            let mut lacking = differences.lacking(&chosen);
+            if !source.is_json() {
+                found.extend(differences.lacking(|missing| !missing.is_nested));
+                lacking.extend(
+                    differences.missing.iter().filter(|it| chosen(it)).flat_map(|it| it.fields.clone()),
+                );
+            }
+            found.extend(&lacking & &required);
+        }
+        found
+    }
+
     fn allow_advice(&self, columns: &[String]) -> Advice {
         // The members of a union are lost together.
         Advice::AllowMissing(

@@ -15,9 +15,7 @@ pub(super) struct Differences {
     /// The numbers, bools and enums that objects leave out, although their fields have no null and no default.
     pub(super) zeroed: Vec<Zeroed>,
     /// The stored fields that some column has. Two columns may share a struct.
-    present: BTreeSet<String>,
-    /// The stored fields that some objects leave out.
-    partial: BTreeSet<String>,
+    pub(super) present: BTreeSet<String>,
 }
 
 /// A field, a group or a whole union that no record has.
@@ -84,9 +82,11 @@ impl Differences {
         fields.filter(|field| !self.present.contains(*field)).cloned().collect()
     }
 
-    /// Returns the stored fields that a column has, unless some objects leave them out and so get a default.
-    pub(super) fn given(&self) -> BTreeSet<String> {
-        &self.present - &self.partial
+    /// Returns the stored fields of the `chosen` members that objects leave out, although zero is not their default.
+    pub(super) fn invented(&self, schema: &Schema, chosen: impl Fn(&Zeroed) -> bool) -> BTreeSet<String> {
+        let zeroed =
+            self.zeroed.iter().filter(|it| it.given.is_some() && chosen(it) && !it.is_default(schema));
+        zeroed.flat_map(|it| it.fields.clone()).collect()
     }
 }
 
@@ -138,10 +138,8 @@ impl Search<'_> {
             let (name, names) = (field.shown_name(), StoredField::names_in(schema, owner, &groups, field));
             let shape = members.remove(name);
             let given = share(shape, object);
-            if given.is_some_and(|it| it.count < it.all) {
-                self.found.partial.extend(names.iter().cloned());
-            }
-            if let Some(value) = zero_value(field).filter(|_| given.is_none_or(|it| it.count < it.all)) {
+            let is_left_out = shape.is_none() || given.is_none_or(|it| it.count < it.all);
+            if let Some(value) = zero_value(field).filter(|_| is_left_out) {
                 let (column, is_nested) = (format!("{prefix}{name}"), !prefix.is_empty());
                 self.found.zeroed.push(Zeroed {
                     column,

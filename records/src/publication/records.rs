@@ -8,7 +8,7 @@ use hollowcast::identifiers::ContentHash;
 use hollowcast::internal::fleet::Demand;
 use hollowcast::internal::omitted::Omissions;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::producer::{Caveats, Remembered, WrittenDefaults};
+use hollowcast::internal::producer::{Caveats, Remembered};
 use hollowcast::internal::state::RowComparison;
 use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::internal::wire::{StructReader, key_text};
@@ -253,7 +253,6 @@ impl Records {
         };
         let options = EncodeOptions {
             merge_into,
-            unfilled: Some(WrittenDefaults::of(writer, index)),
             needs_all_fields: !self.options.allowed_missing().any_lacking,
             ..self.options.encode_options()
         };

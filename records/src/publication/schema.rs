@@ -120,8 +120,8 @@ impl SchemaSearch<'_> {
             }
             observe_partitions(&input.sources, &mut files);
             input.rows.get_or_init(|| files.iter().map(|file| file.side.count).sum());
-            let narrow = self.losses.narrow_columns(input, &files)?;
-            input.narrow.get_or_init(|| narrow);
+            self.losses.refuse_narrow(input, &files)?;
+            input.files.get_or_init(|| files.clone());
             Ok((input, input.records.get_or_init(|| joined(files)).clone()))
         });
         let shapes = shapes.collect::<Result<Vec<_>>>()?;

@@ -35,8 +35,8 @@ pub(super) struct TypeInput {
     pub(super) rows: OnceLock<u64>,
     /// The columns of all files, once they were inspected.
     pub(super) records: OnceLock<ObjectShape>,
-    /// The columns that only some of the tables have.
-    pub(super) narrow: OnceLock<BTreeSet<String>>,
+    /// The columns of each file, in the order of the sources.
+    pub(super) files: OnceLock<Vec<ObjectShape>>,
     /// What the files do not fill, once the schema is known.
     pub(super) lacking: Option<Lacking>,
     pub(super) omissions: TypeOmissions,

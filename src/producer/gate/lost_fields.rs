@@ -54,7 +54,7 @@ fn judge_type(gate: &Gate, candidate: &Candidate<'_>, index: usize, name: &str) 
         let is_outermost = || outermost.iter().any(|(_, outer)| outer.name == field.name);
         // A number that cannot be null may well be 0 everywhere, but not NaN.
         let is_blank = || {
-            field.default.is_none()
+            field.can_be_null
                 || census.had(&field.name).is_some()
                     && candidate.counted.is_none()
                     && Census::is_written(candidate.after(), name, &field.name)

@@ -5,6 +5,7 @@
 
 mod census;
 mod lost_fields;
+mod mixed_fields;
 mod omitted_columns;
 mod renamed_type;
 
@@ -21,6 +22,7 @@ use crate::schema::stored_fields::columns_of;
 use crate::unfilled::{AllowMissing, FieldNames, FieldsByType, Stated, fields_of};
 
 pub(super) use census::Census;
+pub(super) use mixed_fields::mixed_fields;
 pub(super) use omitted_columns::{KnownOmissions, Omitted, refuse_restored};
 
 /// Where the records of a producer come from.
@@ -53,9 +55,9 @@ pub struct Caveats {
     pub uncertain_types: Vec<String>,
     /// The lacking fields that may just have no values at present, because the source leaves out its nulls.
     pub sparse: FieldsByType,
-    /// The fields for which each changed record has a value from its source.
+    /// The fields that at least one record has from its source. A type without an entry has all that it does not lack.
     pub given: FieldsByType,
-    /// The fields whose loss a person has accepted elsewhere.
+    /// The fields whose loss a person has accepted by omitting their columns.
     pub accepted: FieldsByType,
     /// The new columns that a person wants published. `None` if a person has declared all fields.
     pub included: Option<FieldNames>,
@@ -75,6 +77,8 @@ pub(super) struct Gate {
     stated: Vec<Stated>,
     /// The unfilled fields of the newest version, and those of the next one.
     unfilled: [FieldsByType; 2],
+    /// The result of [`mixed_fields()`], which needs no candidate.
+    mixed: Vec<Finding>,
     omitted: Omitted,
     /// Whether there is a newest version, and it can be read.
     has_parent: bool,
@@ -89,6 +93,7 @@ impl Gate {
         (baseline, unfilled): (Baseline, &FieldsByType),
         omitted: Omitted,
     ) -> Arc<Self> {
+        let mixed = mixed_fields(settings, newest, &baseline, unfilled);
         let mut caveats = Caveats::clone(&settings.caveats);
         caveats.sparse.merge(baseline.sparse);
         let own_types = || settings.schema.types().iter().map(|own| own.name.clone()).collect();
@@ -100,6 +105,7 @@ impl Gate {
             caveats,
             stated: baseline.stated,
             unfilled: [newest.unfilled(), unfilled.clone()],
+            mixed,
             omitted,
             has_parent: newest.reference.is_some() && !newest.is_unreadable,
         })
@@ -134,7 +140,8 @@ impl Settings {
             all.push(Arc::new(RemovalLimit::new(default, &all)));
         }
         let is_guarded = gate.has_parent && self.source != SourceKind::Acknowledged;
-        let checks: [(_, Judge, _); 4] = [
+        let checks: [(_, Judge, _); 5] = [
+            ("partly populated fields", |gate, _| gate.mixed.clone(), !gate.mixed.is_empty()),
             ("lost fields", lost_fields::judge, is_guarded),
             ("renamed type", renamed_type::judge, is_guarded && !self.consent.new_types),
             (omitted_columns::NAME, omitted_columns::judge, gate.omitted.has_columns()),

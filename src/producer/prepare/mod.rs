@@ -15,6 +15,7 @@ use rayon::prelude::*;
 
 use super::builder::Settings;
 use super::compare::{Changes, CheckedReferences, TypeChange};
+use super::gate::mixed_fields;
 use super::newest::{Baseline, Newest};
 use super::snapshot_policy::{SnapshotDue, weight};
 use super::staged_records::StagedRecords;
@@ -116,7 +117,9 @@ impl Preparation {
     ) -> Self {
         let listed = newest.unfilled();
         let unfilled = baseline.unfilled(settings, &listed);
-        let has_new_list = newest.reference.is_some() && !unfilled.iter().eq(listed.iter());
+        // A 0 in an unfilled field changes no byte, but the gate has to see it.
+        let has_new_list = newest.reference.is_some() && !unfilled.iter().eq(listed.iter())
+            || !mixed_fields(settings, newest, baseline, &unfilled).is_empty();
         let (parent, break_reason) = (Arc::clone(&baseline.parent), &baseline.break_reason);
         let mut counts_before = newest.counts();
         counts_before.retain(|(name, _)| parent.table(name).is_some() || !options.drop_types.contains(name));

@@ -40,7 +40,7 @@ pub trait DerivedSchema {
 impl DerivedSchema for Producer {
     fn set_derived_schema(&mut self, schema: Schema, own: &Description) -> Result<()> {
         let coverage = Coverage::in_schema(&schema, own)?;
-        let lacking = FieldsByType::of_type(own.name, coverage.lacking_fields());
+        let lacking = FieldsByType::of_type(own.name, coverage.lacking);
         self.set_lacking_fields(lacking);
         self.set_schema(schema);
         Ok(())
@@ -84,10 +84,7 @@ impl CycleWriter {
         let mut out = BUILDER.take();
         let written = binding.plan.target(&mut out).and_then(|to| record.write(to, &mut out));
         written.map_err(|error| self.refuse(ProducerError::record(T::DESCRIPTION.name, *error)))?;
-        self.put_given(TypeIndex(binding.table as u32), out.words(), |field| {
-            let derived = self.lacking[binding.table].derived.lock().expect("no thread panics");
-            !derived[&std::ptr::from_ref::<Plan>(&binding.plan).addr()].contains(&field.name)
-        })?;
+        self.put_words(TypeIndex(binding.table as u32), out.words())?;
         BUILDER.set(out);
         Ok(())
     }
@@ -100,8 +97,8 @@ impl CycleWriter {
         }
         let mut derived = lacking.derived.lock().expect("no thread panics");
         if let Entry::Vacant(entry) = derived.entry(address) {
-            let coverage = Coverage::of(plan, own).map_err(|error| self.refuse(error))?;
-            entry.insert(coverage.lacking_fields());
+            let Coverage { lacking, given } = Coverage::of(plan, own).map_err(|error| self.refuse(error))?;
+            entry.insert([lacking, given]);
         }
         lacking.checked_plan.store(address, Ordering::Relaxed);
         Ok(())

@@ -39,17 +39,10 @@ impl CycleWriter {
         let stated = self.lacking[index.0 as usize].serialized.get_or_init(|| StatedFields::new(schema));
         let encoded = Value::of_record(record).and_then(|mut value| {
             value.follow_labels(schema, schema.record_type(index).structure)?;
-            Ok((encode(schema, schema.record_type(index), &value, stated)?, value))
+            encode(schema, schema.record_type(index), &value, stated)
         });
-        let (encoded, value) =
-            encoded.map_err(|error| self.refuse(ProducerError::record(type_name, error)))?;
-        self.put_given(index, encoded.words(), |field| {
-            // Another record of the cycle may have stated the field, so this one is encoded once more on its own.
-            stated.has(field.place) && {
-                let own = StatedFields::new(schema);
-                encode(schema, schema.record_type(index), &value, &own).is_ok() && own.has(field.place)
-            }
-        })
+        let encoded = encoded.map_err(|error| self.refuse(ProducerError::record(type_name, error)))?;
+        self.put_words(index, encoded.words())
     }
 }
 

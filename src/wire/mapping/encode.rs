@@ -54,9 +54,20 @@ impl Encoder<'_> {
         {
             return self.field(at, definition, field, &Value::Null);
         }
-        stated.note_struct(structure, value.skipped_fields().is_some());
-        for name in value.skipped_fields().unwrap_or_default() {
-            find(name);
+        match value.skipped_fields() {
+            None => stated.note_map(structure),
+            Some(skipped) => {
+                let members = value.members()?;
+                for (position, field) in definition.fields.iter().enumerate() {
+                    // Members mostly come in the order of their fields.
+                    let mut likely_first = members.get(position).into_iter().chain(members);
+                    if skipped.contains(&field.shown_name()) {
+                        stated.note_field(structure, position);
+                    } else if likely_first.all(|(key, _)| key.name() != Ok(field.shown_name())) {
+                        stated.note_lacking(structure, position);
+                    }
+                }
+            }
         }
         let mut arms = Vec::new();
         for (key, value) in value.members()? {

@@ -9,53 +9,55 @@ pub(crate) struct StatedFields(Vec<Stated>);
 
 /// What was stated of one struct or group.
 struct Stated {
-    as_struct: AtomicBool,
     as_map: AtomicBool,
     fields: Vec<AtomicBool>,
+    /// For each field, whether a Rust struct lacks it.
+    lacking: Vec<AtomicBool>,
 }
 
 impl StatedFields {
     pub(crate) fn new(schema: &Schema) -> Self {
-        let structs = schema.structs().iter().map(|definition| Stated {
-            as_struct: AtomicBool::new(false),
-            as_map: AtomicBool::new(false),
-            fields: definition.fields.iter().map(|_| AtomicBool::new(false)).collect(),
+        let structs = schema.structs().iter().map(|definition| {
+            let flags = || definition.fields.iter().map(|_| AtomicBool::new(false)).collect();
+            Stated { as_map: AtomicBool::new(false), fields: flags(), lacking: flags() }
         });
         Self(structs.collect())
     }
 
-    /// Notes that a Rust struct, or else a map, has filled a stored struct.
-    pub(super) fn note_struct(&self, index: StructIndex, is_struct: bool) {
-        let stated = &self.0[index.0 as usize];
-        raise(if is_struct { &stated.as_struct } else { &stated.as_map });
+    /// Notes that a map has filled a stored struct.
+    pub(super) fn note_map(&self, index: StructIndex) {
+        raise(&self.0[index.0 as usize].as_map);
     }
 
     pub(super) fn note_field(&self, index: StructIndex, position: usize) {
         raise(&self.0[index.0 as usize].fields[position]);
     }
 
-    /// Tells whether a record has stated the field at `position` in the struct or group at `holder`.
-    pub(crate) fn has(&self, (holder, position): (usize, usize)) -> bool {
-        self.0[holder].fields[position].load(Ordering::Relaxed)
+    /// Notes that a Rust struct lacks a field.
+    pub(super) fn note_lacking(&self, index: StructIndex, position: usize) {
+        raise(&self.0[index.0 as usize].lacking[position]);
     }
 
-    /// Returns the fields that no record has stated: those that Rust structs lack, and those that only maps lack.
+    /// Returns the members that some Rust struct lacks, the others that all maps lack, and those that some record has.
     ///
-    /// A value has only one member of a union, so these never count.
-    pub(crate) fn absent<'s>(&self, schema: &'s Schema) -> [Vec<&'s Field>; 2] {
+    /// A value has only one member of a union, so these never count. A group is stated only through its members.
+    pub(crate) fn members<'s>(&self, schema: &'s Schema) -> [Vec<&'s Field>; 3] {
         let is_raised = |flag: &AtomicBool| flag.load(Ordering::Relaxed);
-        let (mut of_structs, mut of_maps) = (Vec::new(), Vec::new());
+        let [mut of_structs, mut of_maps, mut given] = [const { Vec::new() }; 3];
         for (definition, stated) in schema.structs().iter().zip(&self.0) {
-            let fields = definition.fields.iter().zip(&stated.fields);
-            let absent = fields.filter(|(field, flag)| field.discriminant.is_none() && !is_raised(flag));
-            let absent = absent.map(|(field, _)| field);
-            if is_raised(&stated.as_struct) {
-                of_structs.extend(absent);
-            } else if is_raised(&stated.as_map) {
-                of_maps.extend(absent);
+            for (at, field) in
+                definition.fields.iter().enumerate().filter(|(_, it)| it.discriminant.is_none())
+            {
+                let is_stated = is_raised(&stated.fields[at]);
+                if is_raised(&stated.lacking[at]) {
+                    of_structs.push(field);
+                } else if is_raised(&stated.as_map) && !is_stated {
+                    of_maps.push(field);
+                }
+                given.extend(Some(field).filter(|_| is_stated && schema.holds_value(field)));
             }
         }
-        [of_structs, of_maps]
+        [of_structs, of_maps, given]
     }
 }
 

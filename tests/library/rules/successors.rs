@@ -55,7 +55,7 @@ async fn a_restored_producer_continues_from_the_newest_version_semantics_9() {
     assert_eq!(cities(&consumer.read()), city_map(&[(2, "Oslo"), (3, "Lima"), (4, "Cairo")]));
 }
 
-/// A producer that knows fewer fields keeps their values in records that it does not write, and writes their defaults in others.
+/// A producer that knows fewer fields writes their defaults, and does so in all records if they cannot be null.
 #[tokio::test]
 async fn a_producer_may_know_fewer_fields_than_the_dataset_semantics_9() {
     let fixture = Fixture::new();
@@ -72,14 +72,16 @@ async fn a_producer_may_know_fewer_fields_than_the_dataset_semantics_9() {
     let refused = fixture.producer().await.incremental(|writer| upsert(writer, &[(2, "Kristiania")])).await;
     assert!(refused.unwrap_err().to_string().contains("lacks these fields: people"));
     let mut older = fixture.producer_builder(schema()).allow_missing("people").start().await.unwrap();
-    published(older.incremental(|writer| upsert(writer, &[(2, "Kristiania")])).await);
+    let refused = older.incremental(|writer| upsert(writer, &[(2, "Kristiania")])).await;
+    assert!(refused.unwrap_err().to_string().contains("the changes lack them: people;"));
+    published(older.cycle(|writer| add(writer, &[(1, "Rome"), (2, "Kristiania"), (3, "Lima")])).await);
     assert_eq!(consumer.refresh().await.unwrap().route, Some(RefreshRoute::Delta));
     let state = consumer.read();
     let people = |id: u32| {
         let row = state.table("City").unwrap().get_bytes(&id.to_le_bytes()).unwrap();
         row.reader().u32(1)
     };
-    assert_eq!([people(1), people(2), people(3)], [0, 0, 10_000]);
+    assert_eq!([people(1), people(2), people(3)], [0, 0, 0]);
 }
 
 /// An older release of a program takes over, whose schema has no rivers yet.

@@ -43,8 +43,10 @@ async fn an_indexed_field_is_unfilled_after_a_rollback_and_a_restart_without_the
 
 #[cfg(feature = "serde")]
 #[tokio::test]
-async fn changes_after_a_rollback_cannot_write_a_zero_that_would_read_as_null_semantics_38() {
+async fn changes_after_a_rollback_must_lack_what_the_records_lack_semantics_38() {
     use serde_json::json;
+
+    use crate::support::cities::upsert as upsert_cities;
 
     let fixture = Fixture::new();
     let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
@@ -55,16 +57,16 @@ async fn changes_after_a_rollback_cannot_write_a_zero_that_would_read_as_null_se
 
     let mut upsert =
         async |city| producer.incremental(|writer| writer.upsert_serialized("City", &city)).await;
-    let refusal = upsert(json!({"id": 3, "name": "Troy", "people": 0})).await.unwrap_err().to_string();
-    assert!(refusal.contains("the record 3 sets people to 0, which would read as null"), "{refusal}");
+    for people in [0, 5] {
+        let refusal =
+            upsert(json!({"id": 3, "name": "Troy", "people": people})).await.unwrap_err().to_string();
+        assert!(refusal.contains("only the changes have them: people;"), "{refusal}");
+    }
     published(upsert(json!({"id": 3, "name": "Troy"})).await);
-    published(upsert(json!({"id": 4, "name": "Bern", "people": 5})).await);
 
-    // Each record answers for itself.
-    let mixed = [json!({"id": 5, "name": "Graz", "people": 7}), json!({"id": 6, "name": "Ur"})];
-    let outcome =
-        producer.incremental(|writer| mixed.iter().try_for_each(|it| writer.upsert_serialized("City", it)));
-    published(outcome.await);
+    // Encoded records have all fields of the producer's schema.
+    let encoded = producer.incremental(|writer| upsert_cities(writer, &[(4, "Bern")])).await;
+    assert!(encoded.unwrap_err().to_string().contains("only the changes have them: people;"));
 }
 
 #[tokio::test]

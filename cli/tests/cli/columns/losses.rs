@@ -84,56 +84,6 @@ fn a_field_of_a_given_schema_may_stay_unfilled() {
     assert_eq!(sandbox.run("get", &["1", "--type=Item"]).json()["item_title"], "Cup");
 }
 
-#[test]
-fn changes_cannot_write_a_zero_that_would_read_as_null() {
-    let (sandbox, schema) = (Sandbox::new(), compiled_schema("shop"));
-    let options = ["--type=Item", "--schema", &schema, "--allow-missing=price"];
-    sandbox.publish("1.csv", "id,item_title\n1,Tea\n2,Pot\n", &options).succeeds();
-    let change = |flag, name, content| sandbox.change(flag, name, content, &["--type=Item"]);
-    let set = |value| sandbox.run("set", &["2", value, "--type=Item"]);
-    let refusal = ["sets price to 0, which would read as null", "publish all records with price"];
-    // The stored bytes would not even change.
-    set("price=0").fails(3, &refusal);
-    change("--upsert", "2.csv", "id,item_title,price\n1,Tea,4\n2,Pot,0\n").fails(3, &refusal);
-    change("--merge", "3.jsonl", r#"{"id":2,"price":0}"#).fails(3, &refusal);
-    // Other records of the same change may lack the field.
-    change("--merge", "3.jsonl", "{\"id\":1,\"item_title\":\"Urn\"}\n{\"id\":2,\"price\":0}")
-        .fails(3, &["3.jsonl:2", refusal[0]]);
-    let narrow = format!("--upsert={}", path(&sandbox, "narrow.csv", "id,item_title\n1,Urn\n"));
-    let zero = "id,item_title,price\n2,Pot,0\n";
-    sandbox.change("--upsert", "2.csv", zero, &["--type=Item", &narrow]).fails(3, &["2.csv:2", refusal[0]]);
-    // The producers for Go and Java declare their fields.
-    let lines = "table Item Item id\nstruct Item\nfield id UInt32 required\nfield price Float64 required\n";
-    let declared =
-        ["--type=Item", "--declare", &path(&sandbox, "lines", lines), "--allow-missing=item_title"];
-    sandbox.change("--upsert", "3.jsonl", r#"{"id":2,"price":0}"#, &declared).fails(3, &refusal);
-
-    // These records store a zero too, but nobody has written it.
-    set("item_title=Cup").succeeds();
-    change("--upsert", "4.csv", "id,item_title\n3,Jug\n").succeeds();
-    change("--merge", "5.jsonl", "{\"id\":1,\"price\":4.5}\n{\"id\":3,\"item_title\":\"Mug\"}").succeeds();
-    assert_eq!(
-        records(&sandbox),
-        "{'id':1,'item_title':'Tea','price':4.5}{'id':2,'item_title':'Cup','price':null}\
-         {'id':3,'item_title':'Mug','price':null}"
-    );
-
-    sandbox.publish("6.csv", "id,item_title,price\n1,Tea,4\n2,Cup,5\n3,Mug,6\n", &["--type=Item"]).succeeds();
-    set("price=0").succeeds();
-    assert_eq!(sandbox.run("get", &["2", "--type=Item"]).json()["price"], 0.0);
-}
-
-#[test]
-fn a_record_that_leaves_out_an_unfilled_field_has_not_written_its_default() {
-    let (sandbox, schema) = (Sandbox::new(), compiled_schema("parts"));
-    let options = ["--type=Part", "--schema", &schema, "--allow-missing"];
-    sandbox.publish("1.csv", "id,size\n1,small\n2,small\n", &options).succeeds();
-    let merge =
-        |content: &str| sandbox.change("--merge", "2.jsonl", &content.replace('\'', "\""), &["--type=Part"]);
-    merge("{'id':1,'size':'small','stock':7}").fails(3, &["2.jsonl:1", "sets stock to"]);
-    merge("{'id':1,'size':'small','stock':3}\n{'id':2,'size':'small','sold':true}").succeeds();
-}
-
 mod busy {
     use super::*;
 

@@ -3,6 +3,7 @@
 mod fills;
 mod gate;
 mod losses;
+mod mixtures;
 mod omissions;
 mod promotion;
 mod protection;

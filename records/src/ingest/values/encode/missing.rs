@@ -4,7 +4,6 @@ use hollowcast::internal::prelude::*;
 use hollowcast::internal::wire::{DynamicStruct, DynamicValue, StructPosition};
 use hollowcast::schema::{Field, FieldKind, StructDefinition, Type};
 use hollowcast::state::{Row, Table};
-use hollowcast::{Error, ErrorKind};
 
 use super::record::{RecordEncoder, refused};
 use super::structure::find;
@@ -81,13 +80,6 @@ impl<'t> RecordEncoder<'t> {
         let partition =
             target.partition.iter().map(|column| -> (&'v str, Value<'v>) { (&column.name, Value::Null) });
         let members = partition.chain(members);
-        // The writer knows only the columns that all records have.
-        let has = |column: &str| members.clone().any(|(name, _)| name == column);
-        if let Some(unfilled) = options.unfilled
-            && let Some(reason) = unfilled.refusal(target.schema(), target.index, self.builder.words(), has)
-        {
-            return Err(refused(Error::new(ErrorKind::Invalid, reason)));
-        }
         let structure = target.record_type.structure;
         let given = || Given::new(target.schema().structure(structure), members.clone());
         let refuse_zeroed = |stored: Option<DynamicStruct<'_>>| match target.needed_members {

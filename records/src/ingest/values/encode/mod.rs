@@ -25,7 +25,6 @@ mod scalar;
 mod slot;
 mod structure;
 
-use hollowcast::internal::producer::WrittenDefaults;
 use hollowcast::schema::{Schema, TypeIndex};
 use hollowcast::state::Table;
 
@@ -64,8 +63,6 @@ pub enum Order {
 pub struct EncodeOptions<'t> {
     /// Fields that a record lacks keep their values from the record with its key in this table, also within objects.
     pub merge_into: Option<&'t Table>,
-    /// Refuses a record whose own columns give one of these fields its default.
-    pub unfilled: Option<&'t WrittenDefaults>,
     /// Refuses a record that lacks top-level fields, unless it is merged into another one.
     pub needs_all_fields: bool,
     /// Text fields also accept other values, as their JSON.

@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The corpus compares changes and backward searches with the command line. These are the cases that it lacks. */
@@ -85,6 +86,17 @@ class ChangesTest extends Fixture {
         run("publish", "rows.jsonl", "--type", "Row", "--key", "id", "--accept-break", "--allow-missing=n");
         consumer.refresh();
         assertEquals(List.of(0L, 1L, 2L), ids(consumer.state().changesSince(old, "Row").changed()));
+    }
+
+    @Test
+    void aZeroThatBecomesNullIsAChangeAlthoughItsBytesStay() throws Exception {
+        publishRows("n @1 :Int8;", Stream.of("{'id':1,'n':0}"));
+        Consumer consumer = dataset.open();
+        State old = consumer.state();
+        publishRows("n @1 :Int8;", Stream.of("{'id':1}"));
+        consumer.refresh();
+        assertEquals(List.of(1L), ids(consumer.state().changesSince(old, "Row").changed()));
+        assertEquals(List.of(1L), ids(old.changesSince(consumer.state(), "Row").changed()));
     }
 
     @Test
