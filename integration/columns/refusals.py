@@ -22,7 +22,7 @@ TYPED = (*RUST, *DECLARING)
 COMPLETE = (*FILES, *TYPED)
 # The key-value feed meets only the check on omitted columns.
 GATED = (*COMPLETE, *SOURCES)
-WRITERS = (*GATED, "key-value")
+WRITERS = (*GATED, "key-value", "promotion", "upserts")
 NESTED = (*NESTING, "Rust's Producer")
 PYTHON = ("Python", "Spark", "dataclasses")
 
@@ -69,6 +69,17 @@ def after_file(shape: str, type_name: str, *flags: str) -> Preparation:
         Source(shape).input(writer, 1).write_to(file)
         outcome = trial.site.outcome("publish", trial.url, f"{type_name}={file}", "--key=id", *flags)
         assert outcome.is_published, outcome.said
+
+    return prepare
+
+
+def after_classes(*shapes: str) -> Preparation:
+    """Go makes a version of each shape, so the numbers cannot be null."""
+
+    def prepare(trial: Trial, _: Writer) -> None:
+        for shape in shapes:
+            outcome = trial.writer("Go").publish(Source(shape).input(trial.writer("Go"), 1, "allow-missing"))
+            assert outcome.is_published, outcome.said
 
     return prepare
 
@@ -182,6 +193,30 @@ REFUSALS = [
     Row("the key-value feed removes what was deleted", ("key-value",), Source(count=8), prepare=TWENTY),
     Row("lack a text", GATED, Source("NoTitle"), "title", "allow-missing=title", ("allow-missing=price",)),
     Row("lack a number", GATED, Source("NoPrice"), "price", "allow-missing=Item=price"),
+    Row(
+        "lack what only staging has accepted",
+        ("promotion",),
+        Source("NoPrice"),
+        "price",
+        "allow-missing=price",
+    ),
+    Row(
+        "changes lack a field that cannot be null",
+        ("upserts",),
+        Source("NoPrice"),
+        "the changes lack them: price",
+        None,
+        ("allow-missing=price",),
+        after_classes("Base"),
+    ),
+    Row(
+        "only changes have a field that cannot be null",
+        ("upserts",),
+        Source(),
+        "only the changes have them: price",
+        None,
+        prepare=after_classes("Base", "NoPrice"),
+    ),
     Row("lack a field with nulls, with the bare consent", BARE, Source("NoStock"), "stock", "allow-missing"),
     Row("lack a nested field", NESTED, Source("NoUnit"), "unit", "allow-missing=size.unit"),
     Row(

@@ -27,7 +27,7 @@ Case = tuple[str, Callable[[Trial], None]]
 
 # They need no server.
 SHORT_WRITERS = ("CSV", "JSON", "produce", "from", "Python", "Rust", "Go", "Java", "dataclasses")
-SHORT_REFUSERS = (*SHORT_WRITERS, "Rust's Producer")
+SHORT_REFUSERS = (*SHORT_WRITERS, "Rust's Producer", "promotion", "upserts")
 
 
 def writers_for(row: Row | refusals.Row, number: int, wanted: list[str], short: bool) -> list[str]:
@@ -58,6 +58,8 @@ def start_writers(chosen: list[str], build: Path, stack: ExitStack) -> Kinds:
         "JSON": writers.Json,
         "produce": Produce,
         "from": writers.From,
+        "promotion": writers.Promotion,
+        "upserts": writers.Upserts,
         "Python": writers.Python,
         "Spark": writers.Spark,
         "Rust": writers.Rust,

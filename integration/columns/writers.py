@@ -148,6 +148,27 @@ class From(Writer):
         return self.site.outcome("publish", self.url, f"--from={staging}", *input.flags())
 
 
+class Promotion(Writer):
+    """Copies one staging dataset again and again, which accepts every loss."""
+
+    def publish(self, input: Input) -> Outcome:
+        staging = self.dataset.with_name("staging")
+        staged = Json(self.site, staging).publish(replace(input, options=("allow-missing=*",)))
+        assert staged.is_published, staged.said
+        return self.site.outcome("publish", self.url, f"--from={staging}", *input.flags())
+
+
+class Upserts(Writer):
+    """Publishes the records as changes, which may lack any column."""
+
+    def publish(self, input: Input) -> Outcome:
+        file = self.dataset.with_name("items.jsonl")
+        input.write_to(file)
+        return self.site.outcome(
+            "publish", self.url, f"--upsert=Item={file}", "--allow-missing", *input.flags()
+        )
+
+
 class Program(Writer):
     language: str
 

@@ -56,14 +56,29 @@ fn a_break_names_the_fields_as_files_do() {
 }
 
 #[test]
-fn losses_are_accepted_once_and_those_of_the_source_are_passed_on() {
+fn the_target_accepts_each_loss_itself_and_only_once() {
     let production = dataset("1.csv", "id,price,fax,zip\n1,5,x,y\n", &[]);
     let staging = dataset("1.csv", "id,zip,price\n1,y,5\n", &[]);
     promote(&staging, &production, &[]).fails(3, &["lacks these fields: fax;"]);
     promote(&staging, &production, &["--allow-missing"]).succeeds();
     staging.publish("2.csv", "id,price\n1,6\n", &["--allow-missing"]).succeeds();
+    promote(&staging, &production, &[]).fails(3, &["lacks these fields: zip;"]);
+    promote(&staging, &production, &["--allow-missing=zip"]).succeeds();
+    staging.publish("3.csv", "id,price\n1,7\n", &[]).succeeds();
     promote(&staging, &production, &[]).succeeds();
     assert_eq!(unfilled(&production), ["Item.fax", "Item.zip"]);
+}
+
+#[test]
+fn a_rollback_of_the_source_is_no_consent() {
+    let (staging, production) = (dataset("1.csv", "id,name\n1,Tea\n", &[]), Sandbox::new());
+    staging.publish("2.csv", "id,name,price\n1,Tea,5\n", &[]).succeeds();
+    promote(&staging, &production, &[]).succeeds();
+    staging.run("rollback", &["1"]).succeeds();
+    promote(&staging, &production, &[]).fails(3, &["lacks these fields: price;", "--allow-missing=price"]);
+    assert_eq!(records(&production), "{'id':1,'name':'Tea','price':5}");
+    // A new dataset has nothing to lose.
+    promote(&staging, &Sandbox::new(), &[]).succeeds();
 }
 
 #[test]

@@ -72,12 +72,11 @@ impl Records {
         for own in &types {
             let name = &own.type_name;
             let Matches { pairs, absent } = Matches::of(source, &schema, name, &own.columns);
-            // The source has accepted the loss of these, and the target that of its omitted columns.
-            let unfilled =
-                pairs.iter().filter(|pair| origin.remembered.unfilled.contains(name, &pair.given.name));
-            let unfilled = FieldsByType::of_type(name, unfilled.map(|pair| pair.own.name.clone()));
-            caveats.accepted.merge(unfilled.clone());
-            lacking.merge(unfilled);
+            let (unfilled, filled): (Vec<_>, Vec<_>) = pairs
+                .into_iter()
+                .partition(|pair| origin.remembered.unfilled.contains(name, &pair.given.name));
+            lacking.merge(FieldsByType::of_type(name, unfilled.into_iter().map(|pair| pair.own.name)));
+            caveats.given.merge(FieldsByType::of_type(name, filled.into_iter().map(|pair| pair.own.name)));
             for (field, column) in absent {
                 if remembered.has_accepted_omission(name, &column) {
                     caveats.accepted.insert(name, &field);
