@@ -223,7 +223,7 @@ pub mod rules {
 }
 
 pub mod schema {
-    pub use crate::schema::logical::ApparentType;
+    pub use crate::schema::logical::{ApparentType, base64_problem};
     pub use crate::schema::parts::SchemaParts;
     pub use crate::schema::stored_fields::fields_by_column;
 
@@ -301,7 +301,7 @@ pub mod tools {
     pub mod conversion {
         pub use crate::tools::conversion::{
             Allowance, ConversionError, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct,
-            PlannedText, PlannedValue, PointerDefaults,
+            PlannedText, PlannedValue,
         };
     }
 }

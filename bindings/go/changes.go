@@ -191,6 +191,7 @@ func (l *layout) readsAlike(other *layout, seen map[[2]*layout]bool) bool {
 	return !slices.ContainsFunc(l.slots, func(field *slot) bool {
 		twin := other.byName[field.name]
 		return twin == nil || field.offset != twin.offset || field.defaultBits != twin.defaultBits || field.hidesNull != twin.hidesNull ||
+			!field.defaultValue().Equal(twin.defaultValue()) ||
 			!slices.Equal(field.conditions, twin.conditions) || !field.typ.readsAlike(twin.typ, seen)
 	})
 }

@@ -111,6 +111,36 @@ func TestEachFieldDecodesIntoEachTypeLikeJSON(t *testing.T) {
 	equal(t, fitting > 1000, true)
 }
 
+func TestAFieldThatARecordLeavesOutHasItsDefault(t *testing.T) {
+	type item struct {
+		Currency *string
+		Sizes    []int
+		Box      *struct{ Unit string }
+		Pay      map[string]any
+	}
+	h := newHistory(t)
+	h.publish(`{"id":1}
+		{"id":2,"currency":"EUR","sizes":[1,2],"box":{"unit":"cm"}}`,
+		h.schema(`currency @1 :Text = "EUR"; sizes @2 :List(Int8) = [1, 2]; box :group { unit @3 :Text = "cm"; }
+		pay :union { free @4 :Void; card @5 :Text = "debit"; }`))
+	for _, record := range recordsOf(plainAndPacked(h)) {
+		var found item
+		equal(t, record.Decode(&found), nil)
+		equal(t, asJSON(t, found), `{"Currency":"EUR","Sizes":[1,2],"Box":{"Unit":"cm"},"Pay":{"free":{}}}`)
+		equal(t, record.Field("currency").IsNull(), false)
+		equal(t, record.Map()["currency"], any("EUR"))
+	}
+
+	consumer := h.open()
+	filled := consumer.State().Table("Item")
+	h.publish(`{"id":1}
+		{"id":2,"sizes":[1,2],"box":{"unit":"cm"}}`)
+	equal(t, consumer.Refresh(t.Context()), nil)
+	changes := slices.Collect(hollowcast.ChangesOf[hollowcast.Record](filled, consumer.State().Table("Item")))
+	equal(t, len(changes), 2)
+	equal(t, changes[0].New.Field("currency").IsNull(), true)
+}
+
 func TestDecodeEmbedsLikeJSON(t *testing.T) {
 	type Left struct {
 		Small, Wide float64

@@ -33,7 +33,7 @@ func (r Record) Equal(other Record) bool {
 // isBlank tells whether a field is null or has its default.
 func (r Record) isBlank(field *slot) bool {
 	value := r.read(field)
-	return value.IsNull() || !field.typ.isPointer() && value.bits == field.defaultBits
+	return value.IsNull() || !field.typ.isPointer() && value.bits == field.defaultBits || value.Equal(field.defaultValue())
 }
 
 // fitsWithout tells whether a struct that lacks a field can say the same. It cannot choose a new member of a union.

@@ -151,6 +151,9 @@ func (f *filler) packedMember(step *step, cursor *packedCursor, to destination, 
 		cursor.next++
 		isNull, err = f.packedPointer(step.plan, &cursor.pointers[from.offset], to.field(step.offset), isLast)
 	}
+	if from := step.from; isNull && !from.isGroup && cursor.hasDefault(from.slot) {
+		isNull, err = false, f.value(step.plan, from.defaultValue(), to.field(step.offset))
+	}
 	if first.note(step, err); isNull {
 		f.null(step, to, first)
 	}
@@ -159,6 +162,11 @@ func (f *filler) packedMember(step *step, cursor *packedCursor, to destination, 
 // has tells whether a pointer of the struct belongs to a field.
 func (c *packedCursor) has(field *slot) bool {
 	return field.offset < len(c.pointers) && c.data.meets(field.conditions)
+}
+
+// hasDefault tells whether a null pointer in a field stands for a value.
+func (c *packedCursor) hasDefault(field *slot) bool {
+	return field.defaultMessage != nil && c.data.meets(field.conditions)
 }
 
 // seek moves before a pointer. Only twins, and groups whose fields lie apart, make it go back.
@@ -190,7 +198,7 @@ func (f *filler) packedGroup(p *plan, cursor *packedCursor, to destination, isLa
 // isNullGroup tells whether all fields of a group are null. It asks the numbers first, which needs no skipping.
 func (f *filler) isNullGroup(group *layout, cursor *packedCursor) bool {
 	for _, field := range group.slots {
-		if !field.typ.isPointer() && !cursor.data.read(field).IsNull() {
+		if !field.typ.isPointer() && !cursor.data.read(field).IsNull() || cursor.hasDefault(field) {
 			return false
 		}
 	}

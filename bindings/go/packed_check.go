@@ -15,7 +15,7 @@ func (v Value) checked() Value {
 // check takes the words of a value from a budget. It returns less than 0 if reading it as its type would leave its
 // file, or take too long. The section knows no schema, so damage can put any pointer in any field.
 func (v Value) check(budget int64, depth int) int64 {
-	if v.file == nil || v.isDefault {
+	if v.file == nil {
 		return budget
 	}
 	budget, count := v.checkOwnWords(budget, depth)

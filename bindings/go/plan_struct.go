@@ -104,7 +104,8 @@ func structPlan(stored *valueType, typ reflect.Type, steps []step) *plan {
 	made.dataWords = uint16((bits + 63) / 64)
 	for _, step := range steps {
 		step.pointer = -1
-		if from := step.from; from.typ.isPointer() && !from.isGroup && from.conditions == nil && !step.hasTwin {
+		from := step.from
+		if from.typ.isPointer() && !from.isGroup && from.conditions == nil && from.defaultMessage == nil && !step.hasTwin {
 			step.pointer = from.offset
 		}
 		if number, ok := step.asNumber(); ok {

@@ -136,9 +136,7 @@ func (field *slot) defaultValue() Value {
 	if field.defaultMessage == nil {
 		return Value{}
 	}
-	value := pointerAt(field.typ, field.defaultMessage, 0)
-	value.isDefault = true
-	return value
+	return pointerAt(field.typ, field.defaultMessage, 0)
 }
 
 // bits reads from the data section. A row from before a field was added is narrower.

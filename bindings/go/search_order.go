@@ -103,8 +103,7 @@ func (q *query) sorted(allowed intersection, spans []span) (matches []match, ok 
 	return matches, true
 }
 
-// encodeKeys gives the matches their keys. It fails for a value that a search could not name: a malformed one, or a
-// default of the schema, which a search takes for null.
+// encodeKeys gives the matches their keys. It fails for a malformed value, which a search could not name.
 func (x *Index) encodeKeys(matches []match) (ok bool) {
 	paths, keys := make([][]*slot, len(x.names)), make([]byte, 0, 32*len(matches))
 	for at, name := range x.names {
@@ -115,7 +114,7 @@ func (x *Index) encodeKeys(matches []match) (ok bool) {
 		for field, path := range paths {
 			value := matches[at].record.follow(path)
 			keys, ok = appendIndexField(keys, value, x.fields[field], field == len(paths)-1, false)
-			if !ok || value.isDefault {
+			if !ok {
 				return false
 			}
 		}

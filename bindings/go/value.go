@@ -29,8 +29,6 @@ type Value struct {
 type target struct {
 	// size is the upper half of the pointer.
 	size uint32
-	// isDefault is set for a null pointer that has a default in the schema.
-	isDefault bool
 }
 
 // compositeList marks a list of structs, which begins with a word that has their number and size.
@@ -55,8 +53,9 @@ func (v Value) kind() kind {
 }
 
 // IsNull tells whether there is no value: the field is unknown, empty, or a member of a union that is not set.
+// A field that a record leaves out has the default that the schema declares.
 // In a field that the version does not populate, 0 or another default is null too.
-func (v Value) IsNull() bool { return v.kind() == kindUnknown || v.isDefault }
+func (v Value) IsNull() bool { return v.kind() == kindUnknown }
 
 // allows takes whether a method fits the stored type, and returns that. It lets only null get away with false.
 func (v Value) allows(method string, fits bool) bool {

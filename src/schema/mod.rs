@@ -66,7 +66,7 @@ pub use error::SchemaError;
 pub use introspect::SchemaBuilder;
 pub(crate) use introspect::node_id_of;
 pub(crate) use labels::Labels;
-pub(crate) use logical::{ApparentType, address};
+pub(crate) use logical::{ApparentType, address, base64_problem};
 pub use logical::{Logical, LogicalError, TimeUnit};
 pub(crate) use logical::{Moment, is_compact_json};
 pub use model::{

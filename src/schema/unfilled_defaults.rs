@@ -3,20 +3,24 @@
 //! A number that cannot be null is stored as 0 if nobody has written it. So the schema of a state that is read marks
 //! each such field that the version does not fill. Readers compile their plans for each schema anyway, so all other
 //! fields cost no check. The marks are not stored, and do not count when schemas are compared.
+//!
+//! A default that can contain its own field is marked too, because no reader could come to its end.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::stored_fields::fields_of;
-use super::{Field, FieldsByType, Schema, StructDefinition};
+use super::{DefaultValue, Field, FieldKind, FieldsByType, Schema, StructDefinition};
 
 /// The ordinals of the marked fields, by the name of their struct or group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UnfilledDefaults(BTreeMap<String, BTreeSet<u16>>);
 
 impl UnfilledDefaults {
-    /// Marks the `unfilled` fields that cannot be null. A key always has a value.
+    /// Marks the `unfilled` fields that cannot be null, and those with an endless default. A key always has a value.
     fn new(schema: &Schema, unfilled: &FieldsByType) -> Self {
-        let mut marked = HashSet::new();
+        let all = schema.structs().iter().flat_map(|parent| &parent.fields);
+        let endless = all.filter(|field| has_endless_default(schema, field));
+        let mut marked: HashSet<_> = endless.map(std::ptr::from_ref).collect();
         for (type_name, names) in &unfilled.0 {
             let fields = fields_of(schema, type_name).into_iter();
             let fields = fields.filter(|stored| !stored.can_be_null && names.contains(&stored.name));
@@ -45,7 +49,30 @@ impl UnfilledDefaults {
     }
 }
 
+/// Tells whether a field has a default that can contain the same field, as `next :Node = (size = 1)` in a `Node`.
+fn has_endless_default(schema: &Schema, field: &Field) -> bool {
+    let FieldKind::Slot { default: DefaultValue::Pointer(_), .. } = field.kind else { return false };
+    let (mut open, mut seen) = (Vec::from_iter(field.innermost_struct()), HashSet::new());
+    while let Some(index) = open.pop() {
+        let members = schema.structure(index).fields.iter();
+        open.extend(members.filter_map(Field::innermost_struct).filter(|inner| seen.insert(*inner)));
+    }
+    seen.into_iter().flat_map(|index| &schema.structure(index).fields).any(|inner| std::ptr::eq(inner, field))
+}
+
 impl Schema {
+    /// Returns the message whose root a null pointer in a field of `parent` reads as; `None` if it reads as null.
+    pub(crate) fn default_message<'f>(
+        &self,
+        parent: &StructDefinition,
+        field: &'f Field,
+    ) -> Option<&'f [u64]> {
+        let FieldKind::Slot { default: DefaultValue::Pointer(message), .. } = &field.kind else {
+            return None;
+        };
+        (!self.default_is_null(parent, field)).then_some(&message[..])
+    }
+
     /// Returns the schema that marks the `unfilled` fields and no others, unless this one does so.
     pub(crate) fn with_null_defaults(&self, unfilled: &FieldsByType) -> Option<Self> {
         let unfilled_defaults = UnfilledDefaults::new(self, unfilled);

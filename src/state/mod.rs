@@ -292,7 +292,7 @@ impl State {
     /// The result has another schema, so nothing that was compiled for this state applies to it.
     pub(crate) fn with_null_defaults(&self) -> Option<Self> {
         Some(Self {
-            schema: Arc::new(self.schema.with_null_defaults(self.unfilled.as_ref()?)?),
+            schema: Arc::new(self.schema.with_null_defaults(&self.unfilled.clone().unwrap_or_default())?),
             #[cfg(feature = "derive")]
             bindings: Arc::default(),
             ..self.clone()

@@ -119,29 +119,37 @@ impl<'s> Comparison<'s> {
     ) -> Result<T> {
         let (older, newer) = (Side::of(self.older, name), Side::of(self.newer, name));
         let (before, after) = (self.older.schema(), self.newer.schema());
-        let by_fields = (self.is_break || before.has_other_nulls(after, name))
-            .then(|| self.by_fields.get_or_init(|| FieldComparison::new(before, after)));
-        if let (Some(older), Some(newer), None) = (older, newer, by_fields)
+        let by_fields = self.is_break || before.has_other_nulls(after, name);
+        let has_defaults = after
+            .structs()
+            .iter()
+            .any(|parent| parent.fields.iter().any(|field| after.default_message(parent, field).is_some()));
+        if let (Some(older), Some(newer), false) = (older, newer, by_fields)
             && older.table.fingerprint() == newer.table.fingerprint()
         {
             return Ok(start());
         }
-        let differ =
-            |row: Row<'_>, other_row: Row<'_>, message: &mut Vec<u64>| match (by_fields, older, newer) {
-                (Some(fields), Some(older), Some(newer)) => other_row.with_record(|other| {
-                    let older = (older.structure, other);
-                    row.with_record(|record| {
-                        Ok(!fields.differences(older, (newer.structure, record))?.is_empty())
-                    })
-                }),
-                _ => {
-                    message.clear();
-                    row.with_record(|record| gather(record, message))?;
-                    Ok(!other_row.with_record(|other| row_equals(other, message)))
+        let differ = |row: Row<'_>, other_row: Row<'_>, message: &mut Vec<u64>| -> Result<bool> {
+            if !by_fields {
+                message.clear();
+                row.with_record(|record| gather(record, message))?;
+                let is_equal = other_row.with_record(|other| row_equals(other, message));
+                // A text that is left out has other words than one that states its default, but the same value.
+                if is_equal || !has_defaults {
+                    return Ok(!is_equal);
                 }
-            };
+            }
+            let (Some(older), Some(newer)) = (older, newer) else { return Ok(true) };
+            let fields = self.by_fields.get_or_init(|| FieldComparison::new(before, after));
+            let found = other_row.with_record(|other| {
+                row.with_record(|record| {
+                    fields.differences((older.structure, other), (newer.structure, record))
+                })
+            });
+            Ok(!found?.is_empty())
+        };
         // Without a key, a record that reads differently is another record.
-        let replaces = by_fields.is_some() && newer.is_some_and(|newer| newer.table.keys().is_keyless());
+        let replaces = by_fields && newer.is_some_and(|newer| newer.table.keys().is_keyless());
         let written = |(row, other_row): (_, Option<_>)| match other_row.filter(|_| !replaces) {
             None => RecordPair::Added(row),
             Some(other_row) => RecordPair::Changed(other_row, row),
@@ -150,7 +158,7 @@ impl<'s> Comparison<'s> {
             true => differ(newer_row, row, message),
             false => Ok(false),
         };
-        let written = unmatched(newer, older, by_fields.is_none(), &differ).map(|found| found.map(written));
+        let written = unmatched(newer, older, !by_fields, &differ).map(|found| found.map(written));
         let removed = unmatched(older, newer, !replaces, &is_replaced);
         let removed = removed.map(|found| found.map(|(row, _)| RecordPair::Removed(row)));
         let folded = written.chain(removed).try_fold(&start, |mut all, pair| {

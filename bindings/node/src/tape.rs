@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use encoding_rs::mem::convert_utf8_to_utf16_without_replacement;
 use hollowcast::internal::tools::conversion::{
-    Allowance, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct, PlannedValue, PointerDefaults,
+    Allowance, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct, PlannedValue,
 };
 use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::Schema;
@@ -43,7 +43,7 @@ const BATCH_CELLS: usize = 1 << 13;
 /// A batch ends after this size, so that large records do not fill the heap.
 const BATCH_BYTES: u64 = 1 << 20;
 
-/// A schema with its plan. Null pointers are null, as in `export`.
+/// A schema with its plan.
 pub(crate) struct CompiledSchema {
     pub(crate) schema: Arc<Schema>,
     pub(crate) plan: ConversionPlan,
@@ -51,7 +51,7 @@ pub(crate) struct CompiledSchema {
 
 impl CompiledSchema {
     pub(crate) fn new(schema: &Arc<Schema>) -> Self {
-        Self { schema: Arc::clone(schema), plan: ConversionPlan::new(schema, PointerDefaults::Ignored) }
+        Self { schema: Arc::clone(schema), plan: ConversionPlan::new(schema) }
     }
 }
 

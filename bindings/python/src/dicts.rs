@@ -4,7 +4,6 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use hollowcast::internal::tools::conversion::{
     Allowance, ConversionPlan, FieldPlan, Numbers, PlannedList, PlannedStruct, PlannedText, PlannedValue,
-    PointerDefaults,
 };
 use hollowcast::internal::wire::StructReader;
 use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type};
@@ -55,7 +54,7 @@ impl Dicts {
         let mut keys = schema.types().iter().flat_map(|record| key::stored_fields(schema, record));
         Arc::new(Self {
             schema: Arc::clone(schema),
-            plan: ConversionPlan::new(schema, PointerDefaults::Applied),
+            plan: ConversionPlan::new(schema),
             whole: schema.structs().iter().map(|_| OnceLock::new()).collect(),
             has_spelled_keys: keys.any(|(stored, label)| stored == Type::Text && label.is_some()),
         })

@@ -7,7 +7,6 @@ import json
 import math
 import os
 import random
-import re
 import sys
 from pathlib import Path
 
@@ -67,9 +66,6 @@ def as_exported(value, state, type_name, path=()):
         return [as_exported(inner, state, type_name, path) for inner in value]
     if isinstance(value, dict):
         return {name: as_exported(inner, state, type_name, (*path, name)) for name, inner in value.items()}
-    if value == "x" and re.fullmatch(r"f\d+|defaultText", path[-1]):
-        # This is the default of random fields. Python returns it for a null pointer, where `export` has null.
-        return None
     if isinstance(value, float) and math.isfinite(value):
         stored, _ = state._read().field_type(type_name, ".".join(path))
         if "Float32" in stored:

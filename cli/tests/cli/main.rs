@@ -19,6 +19,7 @@ mod collections;
 mod columns;
 mod commands;
 mod declarations;
+mod defaults;
 mod deltas;
 mod demo;
 mod distributed;

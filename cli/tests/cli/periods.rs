@@ -2,7 +2,7 @@
 
 use hollowcast::consumer::Memory;
 use hollowcast::environment::{Random, SeededRandom};
-use hollowcast::state::{IndexValue, IntervalDefinition, Row};
+use hollowcast::state::{IndexDefinition, IndexValue, IntervalDefinition, Row};
 use hollowcast::{Consumer, Dataset};
 
 use crate::support::Sandbox;
@@ -60,6 +60,24 @@ fn ids(sandbox: &Sandbox, arguments: &str) -> Vec<u64> {
 async fn indexed(sandbox: &Sandbox, index: IntervalDefinition) -> hollowcast::Result<Consumer> {
     let dataset = Dataset::open(sandbox.dataset())?;
     Consumer::builder(&dataset).memory(Memory::Heap).interval_index(index).start().await
+}
+
+#[tokio::test]
+async fn an_index_can_only_compare_base64_for_equality() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "id,raw,to\n1,AP8=,5\n", &[PRICE[0], PRICE[1], "--column=raw=bytes"]).succeeds();
+    let dataset = Dataset::open(sandbox.dataset()).unwrap();
+    let ordinary = |index| Consumer::builder(&dataset).memory(Memory::Heap).index(index).start();
+    for refused in [
+        ordinary(IndexDefinition::sorted("raw", "Price", ["to", "raw"])).await,
+        indexed(&sandbox, IntervalDefinition::between("raw", "Price", "raw", "raw")).await,
+        indexed(&sandbox, IntervalDefinition::of("raw", "Price", "raw")).await,
+    ] {
+        let error = refused.err().unwrap().to_string();
+        assert!(error.contains("base64") && error.contains("--column raw=Data"), "{error}");
+    }
+    ordinary(IndexDefinition::hash("raw", "Price", ["raw"])).await.unwrap();
+    indexed(&sandbox, IntervalDefinition::between("raw", "Price", "id", "to").per(["raw"])).await.unwrap();
 }
 
 #[tokio::test]

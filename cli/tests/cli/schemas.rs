@@ -207,10 +207,10 @@ fn fingerprint(sandbox: &Sandbox) -> String {
 }
 
 const ALL: &str = r#"{"id":-32768,"the sandbox":{"row":"","column":0},"bool":false,"int8":-128,"int32":0,"int64":-9223372036854775808,"uint16":65535,"uint32":4294967295,"uint64":0,"float32":3.4028235e38,"float64":5e-324,"text":"","data":"","kind":"narrow","inner":{},"list":[[],[1,-1],null],"inners":[{"full name":"a","kind":"endless","of":{"of":{}}},{}],"kinds":["wide","narrow"],"texts":["","é\u0000"],"datas":["AP8=","",null],"bools":[true,false,true],"first":0,"shape":{"dot":null},"maybe":null}
-{"id":32767,"the sandbox":{"row":"r","column":9},"bool":true,"int8":127,"int32":-5,"int64":9223372036854775807,"uint16":0,"uint32":0,"uint64":18446744073709551615,"float32":"NaN","float64":"-Infinity","second":"two","shape":{"line":-0.0},"maybe":0,"list":[]}
-{"id":0,"the sandbox":{"row":"s"},"third":{"a":5,"b":{"full name":null,"kind":"wide"}},"shape":{"deep":{"y":[1.5,"Infinity"]}},"maybe":-1}
-{"id":0,"the sandbox":{"row":"t"},"fourth":null,"shape":{"deep":{"x":null}},"float64":0.1,"text":null,"data":null}
-{"id":0,"the sandbox":{"row":"u"},"second":null}
+{"id":32767,"the sandbox":{"row":"r","column":9},"bool":true,"int8":127,"int32":-5,"int64":9223372036854775807,"uint16":0,"uint32":0,"uint64":18446744073709551615,"float32":"NaN","float64":"-Infinity","text":"b","data":"AQ==","second":"two","shape":{"line":-0.0},"maybe":0,"list":[]}
+{"id":0,"the sandbox":{"row":"s"},"text":"c","data":"Ag==","third":{"a":5,"b":{"full name":null,"kind":"wide"}},"shape":{"deep":{"y":[1.5,"Infinity"]}},"maybe":-1}
+{"id":0,"the sandbox":{"row":"t"},"fourth":null,"shape":{"deep":{"x":null}},"float64":0.1,"text":"by \"default\"\n","data":"AP8="}
+{"id":0,"the sandbox":{"row":"u"},"text":"","data":"","second":null}
 "#;
 
 /// Copies a dataset by its export and its schema, and compares the fingerprints.

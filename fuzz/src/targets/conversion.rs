@@ -4,7 +4,7 @@ use anyhow::Result;
 use hollowcast::Schema;
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
 use hollowcast::internal::tools::conversion::{
-    Allowance, ConversionError, ConversionPlan, PlannedStruct, PlannedValue, PointerDefaults,
+    Allowance, ConversionError, ConversionPlan, PlannedStruct, PlannedValue,
 };
 use hollowcast::internal::wire::{StructReader, WireError};
 use hollowcast::schema::{DeclaredType, MemberDeclaration, SchemaDeclaration, StructIndex, Type};
@@ -17,7 +17,7 @@ const ALLOWANCE: Allowance = Allowance(1 << 16);
 /// The input is a message with a `Node`. Each value of the plan must be that of the dynamic reader.
 pub(super) fn start() -> Result<Target> {
     let schema = schema()?;
-    let plan = ConversionPlan::new(&schema, PointerDefaults::Applied);
+    let plan = ConversionPlan::new(&schema);
     Ok(Box::new(move |input| {
         let words: Vec<u64> = input.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
         let (structure, record) = (schema.types()[0].structure, StructReader::root(&words)?);

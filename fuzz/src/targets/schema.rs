@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use hollowcast::Schema;
 use hollowcast::internal::store::ObjectKind;
-use hollowcast::internal::tools::conversion::{ConversionPlan, PointerDefaults};
+use hollowcast::internal::tools::conversion::ConversionPlan;
 use hollowcast::internal::wire::{CopyPlans, KeyPlan, StructReader};
 use hollowcast::schema::TypeIndex;
 use hollowcast::tools::json::JsonPrinter;
@@ -21,7 +21,7 @@ pub(super) fn start() -> Result<Target> {
         let schema = Schema::from_stored_bytes(input)?;
         Schema::from_stored_bytes(&schema.stored_bytes()).expect("an accepted schema can be stored");
         let _ = (schema.to_text(), known.compatibility(&schema), schema.compatibility(&known));
-        let _ = ConversionPlan::new(&schema, PointerDefaults::Applied);
+        let _ = ConversionPlan::new(&schema);
         let (printer, plans) = (JsonPrinter::new(&schema), CopyPlans::new(&schema));
         let record = StructReader::root(&EMPTY_RECORD)?;
         for (index, record_type) in (0..).map(TypeIndex).zip(schema.types()) {

@@ -2,8 +2,8 @@
 //!
 //! Each refusal depends only on the filter and the schema. A value in double quotes is a string, and is never refused.
 
-use hollowcast::internal::schema::ApparentType;
-use hollowcast::schema::{RecordType, Schema, Type, TypeIndex};
+use hollowcast::internal::schema::{ApparentType, base64_problem};
+use hollowcast::schema::{Logical, RecordType, Schema, Type, TypeIndex};
 
 use super::condition::terms;
 use super::path::Path;
@@ -58,10 +58,16 @@ pub(super) fn check_order(asked: &Condition, fields: &[Path<'_>]) -> Result<(), 
 
 /// Refuses to search for an address among prefixes of plain text.
 pub(super) fn check_prefix(asked: &Condition, field: &Path<'_>) -> Result<(), FilterError> {
+    check_base64(field)?;
     let apparent = type_of_value(asked).filter(|_| field.has_plain_texts());
     apparent
         .and_then(|it| it.prefix_problem(&field.column()))
         .map_or(Ok(()), |problem| Err(or_quotes(asked, &problem)))
+}
+
+/// Refuses to order the bytes in a field by their base64, or to search for its beginning.
+pub(super) fn check_base64(field: &Path<'_>) -> Result<(), FilterError> {
+    refuse(matches!(field.text_label(), Some(Logical::Bytes(_))).then(|| base64_problem(&field.column())))
 }
 
 fn type_of_value(condition: &Condition) -> Option<ApparentType> {

@@ -8,6 +8,7 @@ use hollowcast::internal::state::{ReferenceField, fold_case};
 use hollowcast::internal::wire::{StructReader, WireError};
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
 
+use super::ambiguity::check_base64;
 use super::condition::has_form;
 use super::following::Way;
 use super::number::{WordTest, matching_ranks, ranks_beside_fraction};
@@ -140,6 +141,9 @@ impl Comparison {
     fn at(path: &Path<'_>, record: &RecordType, condition: &Condition) -> Result<Self, FilterError> {
         let schema = path.schema;
         let (value_type, operator) = (path.value_type(), condition.operator);
+        if !matches!(operator, Operator::Equal | Operator::NotEqual) {
+            check_base64(path)?;
+        }
         let label = path.text_label();
         let (ignores_case, has_plain_texts) =
             (condition.ignores_case(schema, record), path.has_plain_texts());

@@ -12,6 +12,7 @@ use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use hollowcast::state::{Row, Table};
 
 use super::FilterError;
+use super::ambiguity::check_base64;
 use super::comparison::RowComparison;
 use super::containing::Enclosure;
 use super::path::Path;
@@ -63,6 +64,7 @@ impl Sort {
         if path.is_in_list() || matches!(path.value_type(), Type::Struct(_)) {
             return Err(FilterError::Unsortable { path: path.name() });
         }
+        check_base64(&path)?;
         let (field, chosen) = (SortField::new(&path, is_descending), self.fields.len() - self.key_fields);
         // A second mention of a field would decide nothing, and only make positions longer.
         if let Some(repeated) = self.fields[..chosen].iter().position(|known| known.name == field.name) {

@@ -111,6 +111,13 @@ impl ApparentType {
     }
 }
 
+/// Explains why a column of bytes that is stored as `Text` has no ranges, and names the option that corrects it.
+#[must_use]
+pub fn base64_problem(column: &str) -> String {
+    let option = option(column, "Data");
+    format!("{column} is stored as base64, which lacks the order of its bytes; publish with {option}")
+}
+
 /// Returns `--column` as a shell takes it.
 fn option(column: &str, type_name: &str) -> String {
     format!("--column {}", quoted(&format!("{column}={type_name}")))

@@ -11,7 +11,7 @@ mod values;
 use std::fmt;
 use std::str::FromStr;
 
-pub use apparent::ApparentType;
+pub use apparent::{ApparentType, base64_problem};
 pub use error::LogicalError;
 pub(crate) use json::is_compact_json;
 pub(crate) use time::Moment;

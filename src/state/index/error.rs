@@ -49,7 +49,7 @@ pub(super) enum Problem {
     )]
     NoInterval { fields: String },
     #[error("{0}")]
-    TextEnds(String),
+    TextOrder(String),
     #[error("a single field has no end to exclude; name a first and a last field")]
     NoEnd,
     #[error("expected the kind hash, unique, sorted or interval, found {0}")]

@@ -14,7 +14,7 @@ use super::{IndexDefinition, IndexField, IndexKind, IndexValue, IntervalDefiniti
 use crate::format::sections::index::KeyOrder;
 use crate::format::sections::packed::Wanted;
 use crate::identifiers::{ContentHash, KeySeed};
-use crate::schema::{Schema, StructIndex, TypeIndex};
+use crate::schema::{Logical, Schema, StructIndex, TypeIndex, base64_problem};
 use crate::state::Row;
 use crate::state::packed::PackedRow;
 use crate::wire::{DynamicStruct, DynamicValue, StructReader, prefetch_value};
@@ -81,6 +81,12 @@ impl Plan {
             Keys::Intervals(definition) => Some(Axis::new(&schema, definition, &fields)?),
             Keys::Values => None,
         };
+        let mut ordered = fields.iter().skip(axis.as_ref().map_or(0, |axis| axis.equal.len()));
+        if definition.kind == IndexKind::Sorted
+            && let Some(field) = ordered.find(|field| matches!(field.label, Some(Logical::Bytes(_))))
+        {
+            return Err(Problem::TextOrder(base64_problem(&field.column)));
+        }
         let has_labels = fields.iter().any(IndexField::rewrites_texts);
         let order = match definition.kind {
             IndexKind::Unique | IndexKind::Hash => KeyOrder::Hashed(seed),

@@ -20,7 +20,7 @@ impl State {
             let Some((apparent, problem)) = plan.problem_of_text_ends(table) else { continue };
             // A searched number may have any length, unlike a time.
             if !(matches!(apparent.name(), "date" | "time" | "timestamp") && plan.has_ends_in_order(table)) {
-                return Err(Problem::TextEnds(problem).of(index.definition().name()));
+                return Err(Problem::TextOrder(problem).of(index.definition().name()));
             }
         }
         Ok(())

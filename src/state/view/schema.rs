@@ -17,6 +17,8 @@ struct Way {
     /// The type whose key the field holds.
     references: Option<String>,
     label: Option<Logical>,
+    /// What a null pointer in the field reads as.
+    default_message: Option<Vec<u64>>,
 }
 
 /// Returns the lines of all enums and structs, after a line with their hash.
@@ -73,6 +75,7 @@ fn collect<'s>(schema: &'s Schema, parent: StructIndex, to_parent: &Way, found: 
         way.conditions.extend(selector.map(|(offset, value)| format!("{}={value}", 2 * offset)));
         way.references = field.references.clone().or(way.references.filter(|_| optional.is_some()));
         way.label = schema.logical(definition, field).cloned();
+        way.default_message = schema.default_message(definition, field).map(<[u64]>::to_vec);
         match field.kind {
             FieldKind::Group(group) => collect(schema, group, &way, found),
             FieldKind::Slot { .. } => found.push((way, field)),
@@ -84,10 +87,10 @@ fn field_line(schema: &Schema, way: &Way, field: &Field) -> String {
     let FieldKind::Slot { offset, value_type, default } = &field.kind else {
         unreachable!("a leaf is no group")
     };
-    let default = match default {
-        DefaultValue::Zero => ABSENT.to_owned(),
-        DefaultValue::Bits(bits) => bits.to_string(),
-        DefaultValue::Pointer(words) => {
+    let default = match (default, &way.default_message) {
+        (DefaultValue::Bits(bits), _) => bits.to_string(),
+        (_, None) => ABSENT.to_owned(),
+        (_, Some(words)) => {
             words.iter().flat_map(|word| word.to_le_bytes()).map(|byte| format!("{byte:02x}")).collect()
         }
     };

@@ -7,7 +7,7 @@
 mod plan;
 mod read;
 
-pub use plan::{ConversionPlan, FieldPlan, PointerDefaults};
+pub use plan::{ConversionPlan, FieldPlan};
 pub use read::{Numbers, PlannedList, PlannedStruct, PlannedText, PlannedValue};
 
 use super::json::JsonError;

@@ -1,7 +1,7 @@
 //! Compiles the plan of a schema.
 
 use crate::schema::unfilled_defaults::SchemaDefaults;
-use crate::schema::{DefaultValue, EnumIndex, Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
+use crate::schema::{EnumIndex, Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
 use crate::wire::{ElementSize, data_bits, element_size};
 
 /// What a struct is charged for itself, beside its fields.
@@ -15,21 +15,12 @@ pub struct ConversionPlan {
     structs: Vec<Vec<FieldPlan>>,
 }
 
-/// What a null pointer reads as if its field has a default.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PointerDefaults {
-    /// The default, as in generated code.
-    Applied,
-    /// Null, as in JSON.
-    Ignored,
-}
-
 impl ConversionPlan {
     /// Compiles all structs and groups of a schema.
     #[must_use]
-    pub fn new(schema: &Schema, defaults: PointerDefaults) -> Self {
+    pub fn new(schema: &Schema) -> Self {
         let compile = |parent: &StructDefinition| {
-            parent.fields.iter().map(|field| FieldPlan::new(schema, parent, field, defaults)).collect()
+            parent.fields.iter().map(|field| FieldPlan::new(schema, parent, field)).collect()
         };
         Self { structs: schema.structs().iter().map(compile).collect() }
     }
@@ -104,14 +95,13 @@ pub(super) enum ValueKind {
 }
 
 impl FieldPlan {
-    fn new(schema: &Schema, parent: &StructDefinition, field: &Field, defaults: PointerDefaults) -> Self {
+    fn new(schema: &Schema, parent: &StructDefinition, field: &Field) -> Self {
         let member = parent.discriminant_offset.zip(field.discriminant);
         let member = member.map(|(offset, value)| Discriminant { offset, value });
-        let default_is_null = schema.default_is_null(parent, field);
         match &field.kind {
             FieldKind::Group(group) => match schema.optional_value(*group) {
                 Some(value) => {
-                    let value = Self::new(schema, schema.structure(*group), value, defaults);
+                    let value = Self::new(schema, schema.structure(*group), value);
                     Self { member, presence: value.member.map(Presence::Selected), ..value }
                 }
                 None => {
@@ -122,16 +112,11 @@ impl FieldPlan {
             FieldKind::Slot { offset, value_type, default } => Self {
                 member,
                 presence: data_bits(value_type)
-                    .filter(|_| default_is_null)
+                    .filter(|_| schema.default_is_null(parent, field))
                     .map(|width| Presence::Written { width }),
                 offset: offset.saturating_mul(data_bits(value_type).unwrap_or(1)),
                 default_bits: default.bits(),
-                default_message: match (default, defaults) {
-                    (DefaultValue::Pointer(message), PointerDefaults::Applied) if !default_is_null => {
-                        Some(message[..].into())
-                    }
-                    _ => None,
-                },
+                default_message: schema.default_message(parent, field).map(Box::from),
                 kind: ValueKind::new(schema, value_type),
             },
         }

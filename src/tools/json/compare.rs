@@ -1,7 +1,7 @@
 //! Finds the fields in which two records differ.
 
 use super::compile::{MemberPlan, Scalar, StructPlan, ValuePlan};
-use super::print::{Nans, active_member};
+use super::print::{Nans, active_member, holder};
 use super::{JsonError, JsonPrinter};
 use crate::schema::{Schema, StructIndex};
 use crate::wire::StructReader;
@@ -93,6 +93,10 @@ impl<'a> Value<'a> {
         let (index, reader) = match self.plan {
             ValuePlan::Group(group) => (group, Some(self.reader)),
             ValuePlan::Struct { pointer, structure } => (structure, self.reader.structure(*pointer)?),
+            ValuePlan::Defaulted { pointer, message, value } => {
+                let reader = holder(self.reader, *pointer, message)?;
+                return Value { plan: value, reader, ..self }.structure();
+            }
             ValuePlan::Optional { discriminant_offset, value }
                 if self.reader.u16(*discriminant_offset) == 1 =>
             {

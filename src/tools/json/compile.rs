@@ -87,6 +87,12 @@ pub(super) enum ValuePlan {
         width: u32,
         value: Box<ValuePlan>,
     },
+    /// The value of a pointer with a default, which is the root of `message`. `value` reads pointer 0.
+    Defaulted {
+        pointer: u32,
+        message: Box<[u64]>,
+        value: Box<ValuePlan>,
+    },
 }
 
 /// Prints a list.
@@ -168,31 +174,36 @@ impl MemberPlan {
             padded_prefix: std::array::from_fn(|at| prefix.get(at).copied().unwrap_or(0)),
             prefix: prefix.into(),
             discriminant: field.discriminant,
-            value: match ValuePlan::new(schema, &field.kind, schema.logical(parent, field)) {
-                value @ ValuePlan::Data { offset, width, .. } if schema.default_is_null(parent, field) => {
-                    ValuePlan::Unfilled { offset, width, value: Box::new(value) }
-                }
-                value => value,
-            },
+            value: ValuePlan::new(schema, parent, field, schema.logical(parent, field)),
         }
     }
 }
 
 impl ValuePlan {
-    fn new(schema: &Schema, kind: &FieldKind, label: Option<&Logical>) -> Self {
-        match kind {
-            FieldKind::Group(group) => Self::group(schema, *group, label),
-            FieldKind::Slot { offset, value_type, default } => {
-                Self::slot(schema, *offset, value_type, default, label)
+    fn new(schema: &Schema, parent: &StructDefinition, field: &Field, label: Option<&Logical>) -> Self {
+        let (offset, value_type, default) = match &field.kind {
+            FieldKind::Group(group) => return Self::group(schema, *group, label),
+            FieldKind::Slot { offset, value_type, default } => (*offset, value_type, default),
+        };
+        if let Some(message) = schema.default_message(parent, field) {
+            let value = Box::new(Self::slot(schema, 0, value_type, default, label));
+            return Self::Defaulted { pointer: offset, message: message.into(), value };
+        }
+        match Self::slot(schema, offset, value_type, default, label) {
+            value @ Self::Data { width, .. } if schema.default_is_null(parent, field) => {
+                Self::Unfilled { offset, width, value: Box::new(value) }
             }
+            value => value,
         }
     }
 
     fn group(schema: &Schema, group: StructIndex, label: Option<&Logical>) -> Self {
-        match (schema.optional_value(group), schema.structure(group).discriminant_offset) {
-            (Some(value), Some(discriminant_offset)) => {
-                Self::Optional { discriminant_offset, value: Box::new(Self::new(schema, &value.kind, label)) }
-            }
+        let definition = schema.structure(group);
+        match (schema.optional_value(group), definition.discriminant_offset) {
+            (Some(value), Some(discriminant_offset)) => Self::Optional {
+                discriminant_offset,
+                value: Box::new(Self::new(schema, definition, value, label)),
+            },
             _ => Self::Group(group),
         }
     }

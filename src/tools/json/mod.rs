@@ -17,7 +17,7 @@
 //! | a struct, a group | an object with the fields in code order, under their names in files (`$name`) |
 //! | a union | the active member, in the object of its struct or group |
 //! | an optional group | the value, or `null` |
-//! | an absent pointer | `null`, even if the schema has a default for it |
+//! | an absent pointer | the default that the schema has for it, or else `null` |
 
 mod compare;
 mod compile;

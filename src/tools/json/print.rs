@@ -8,7 +8,7 @@ use super::number::{Float, write_float, write_signed, write_unsigned};
 use super::{JsonError, JsonPrinter, MAX_RECORD};
 use crate::json_text::{put_first, write_plain_text, write_text};
 use crate::schema::{StructIndex, is_compact_json};
-use crate::wire::{ListReader, MAX_NESTING, StructReader};
+use crate::wire::{ListReader, MAX_NESTING, Pointer, StructReader, WireError};
 
 impl JsonPrinter {
     /// Appends a record of the struct `structure` to `out`, as a JSON object without line breaks.
@@ -145,6 +145,9 @@ impl<'a> Printing<'a> {
                 0 => self.null(),
                 _ => self.value(value, reader)?,
             },
+            ValuePlan::Defaulted { pointer, message, value } => {
+                self.value(value, holder(reader, *pointer, message)?)?;
+            }
             ValuePlan::Group(group) => self.structure(*group, reader)?,
             ValuePlan::Optional { discriminant_offset, value } => match reader.u16(*discriminant_offset) {
                 0 => self.null(),
@@ -318,6 +321,18 @@ impl<'a> Printing<'a> {
         } else {
             self.out.extend_from_slice(b"\"-Infinity\"");
         }
+    }
+}
+
+/// Returns a struct that has only this pointer of `reader`, or the root of `default` if that pointer is null.
+pub(super) fn holder<'r>(
+    reader: StructReader<'r>,
+    pointer: u32,
+    default: &'r [u64],
+) -> Result<StructReader<'r>, WireError> {
+    match reader.pointer(pointer)? {
+        Pointer::Null => StructReader::at(default, 0, 0, 1),
+        _ => StructReader::at(reader.segment(), reader.pointer_at(pointer), 0, 1),
     }
 }
 

@@ -9,7 +9,7 @@ use super::JsonError;
 use crate::schema::{Logical, Type, is_compact_json};
 use crate::wire::{DynamicList, DynamicStruct, DynamicValue, MAX_NESTING, WireError};
 
-/// With `serde_json`, a record becomes the [JSON](crate::tools::json) of an export, except that an absent text or list has its default.
+/// With `serde_json`, a record becomes the [JSON](crate::tools::json) of an export.
 ///
 /// A field with the logical type `json` is passed as a `RawValue`, which keeps all digits. Binary formats get its text instead, and get bytes and
 /// floats as they are.

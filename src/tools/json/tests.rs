@@ -93,13 +93,13 @@ fn a_float32_is_as_short_as_its_precision_allows() {
 }
 
 #[test]
-fn defaults_of_data_are_printed_and_those_of_pointers_are_not() {
+fn defaults_are_printed() {
     let text = DefaultValue::Pointer(vec![0x0000_001a_0000_0001, u64::from_le_bytes(*b"ab\0\0\0\0\0\0")]);
     let members =
         vec![with_default("n", 0, T::Int16, DefaultValue::Bits(7)), with_default("t", 1, T::Text, text)];
-    assert_eq!(printed(members.clone(), |_, _| {}).unwrap(), r#"{"n":7,"t":null}"#);
+    assert_eq!(printed(members.clone(), |_, _| {}).unwrap(), r#"{"n":7,"t":"ab"}"#);
     let set = printed(members, |builder, root| builder.set_bits_at(root, 0, 16, 7));
-    assert_eq!(set.unwrap(), r#"{"n":0,"t":null}"#);
+    assert_eq!(set.unwrap(), r#"{"n":0,"t":"ab"}"#);
 }
 
 /// Keeps semantics 30: null and empty differ.

@@ -66,7 +66,9 @@ final class Content {
     }
 
     private static boolean isDefault(Stored value, Slot slot) {
-        return value == null || !slot.type().isPointer() && value.bits() == slot.defaultBits();
+        ByteBuffer message = slot.defaultMessage();
+        return value == null || !slot.type().isPointer() && value.bits() == slot.defaultBits()
+                || message != null && same(value, Stored.of(slot.type(), message, Values.target(message, 0)));
     }
 
     /** Tells whether a field is set although it is not the first member of its union, which counts even for Void. */

@@ -170,6 +170,7 @@ final class Difference implements Iterable<Change<Struct>> {
             Slot twin = other.namesake(slot);
             return twin != null && twin.offset() == slot.offset() && twin.defaultBits() == slot.defaultBits()
                     && Arrays.equals(twin.conditions(), slot.conditions()) && twin.hidesNull() == slot.hidesNull()
+                    && Objects.equals(twin.defaultMessage(), slot.defaultMessage())
                     && readsAlike(slot.type(), twin.type(), seen);
         });
     }

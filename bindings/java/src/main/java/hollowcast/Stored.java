@@ -11,13 +11,14 @@ import java.nio.ByteBuffer;
  * @param bits as in {@link Values}
  */
 record Stored(ValueType type, ByteBuffer file, long bits) {
-    /** Returns null for a field without a value. The default of a pointer does not count as one. */
+    /** Returns null for a field without a value. */
     static Stored of(Struct struct, Slot slot) {
         Struct holder = struct.holder(slot);
         if (holder == null) {
             return null;
         }
-        return of(slot.type(), holder.file, slot.type().isPointer() ? holder.target(slot) : holder.bits(slot));
+        long bits = slot.type().isPointer() ? holder.targetOrDefault(slot) : holder.bits(slot);
+        return of(slot.type(), holder.source(slot), bits);
     }
 
     static Stored of(ValueType type, ByteBuffer file, long bits) {

@@ -13,7 +13,7 @@ record TextFilter(Slot slot, byte[] bytes) implements Filter {
         if (message != null && Values.hasBytes(slot.type(), message, Values.target(message, 0), bytes, 0)) {
             // A column cannot tell an unset Text from a member of a union that is not present, which stays null.
             return Sieve.ofRecords(part,
-                    record -> record.isNull(slot) ? record.holder(slot) != null : record.hasText(slot, bytes, 0));
+                    record -> record.storedText(slot) == null ? !record.isNull(slot) : record.hasText(slot, bytes, 0));
         }
         Sieve inRows = Sieve.ofRecords(part, record -> record.hasText(slot, bytes, 0));
         PackedRows section = part.packed();

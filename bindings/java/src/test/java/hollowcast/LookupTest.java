@@ -98,7 +98,7 @@ class LookupTest extends Fixture {
                 """);
         Files.writeString(folder.resolve("people.jsonl"), """
                 {"id": 1, "friends": [200, 1], "names": [{"language": "de", "text": "Eins"}], "age": 5000000000}
-                {"id": 200, "alias": {"language": "en", "text": "Two"}}
+                {"id": 200, "alias": {"language": "en", "text": "Two"}, "motto": "mine"}
                 """);
         run("publish", "Person=people.jsonl", "--schema", "schema.capnp", "--allow-missing");
         State state = dataset.open().state();

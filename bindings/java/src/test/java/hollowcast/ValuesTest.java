@@ -51,7 +51,7 @@ class ValuesTest extends Fixture {
     @Test
     void recordsAreEqualIfTheirContentIsAlsoWithAddedFields() throws Exception {
         String[] rows = {"{}", "{'n':'NaN'}", "{'n':-0.0}", "{'blobs':[]}", "{'blobs':['']}", "{'blobs':['AA==']}",
-            "{'blobs':['AQ==']}", "{'files':{'a':'AA=='}}", "{'files':{'a':'AQ=='}}", "{'text':''}", "{'text':'x'}",
+            "{'blobs':['AQ==']}", "{'files':{'a':'AA=='}}", "{'files':{'a':'AQ=='}}", "{'text':''}", "{'text':'y'}",
             "{'maybe':0}", "{'shape':{'star':null}}", "{'shape':{'word':null}}", "{'shape':{'box':{}}}"};
         publish(FIELDS, rows);
         Consumer consumer = dataset.open();

@@ -1,6 +1,7 @@
 package hollowcast;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -106,6 +107,10 @@ class WhereTest extends Fixture {
         finds(rows.where("rate", 1, 2), 1, 3);
         finds(rows.where("box.unit", "cm"), 1);
         finds(rows.where("pay.currency", "EUR"), 2);
+        Struct unset = rows.get(1);
+        assertEquals(List.of(false, true), List.of(unset.isNull("unit"), unset.isNull("pay.currency")));
+        assertEquals("kg", unset.toMap().get("unit"));
+        assertTrue(Json.of(unset).contains("\"box\":{\"unit\":\"cm\"}"), Json.of(unset));
     }
 
     @Test
