@@ -1,3 +1,4 @@
+/// <reference lib="esnext.temporal" />
 import { EventEmitter } from "node:events";
 
 /** An `Int64` or `UInt64`: a number if it is a safe integer, and else a bigint. */
@@ -19,10 +20,10 @@ export type Timestamp = Date & { readonly exact?: string };
  * | `Int64`, `UInt64` | {@link Int64} |
  * | enum | its name; a number if the schema has none for it |
  * | list, set, `$map`, `map(entries)` | array |
- * | `Void`, an empty optional value, a null pointer | null |
+ * | `Void`, an empty optional value, a null pointer without a default | null |
  * | union | only the member that is set is a property |
  * | `timestamp`, `date` | {@link Timestamp} |
- * | `duration` | number of milliseconds, which may have a fraction; it has 15 exact digits |
+ * | `duration` | `Temporal.Duration`; beyond its limit of 285 million years, the stored count as a bigint |
  * | `bytes` | `Buffer` |
  * | `json` | the parsed value, in which an integer beyond the safe ones is a bigint |
  * | `map` | object |
@@ -33,10 +34,14 @@ export type Timestamp = Date & { readonly exact?: string };
 export type Fields = Record<string, any>;
 
 /**
- * The value of a field of a key, in the form that records have it. An enum may also be a number, and a timestamp a text.
- * A `Date` for a `date` must be midnight in UTC, except in the bound of a range.
+ * The value of a field of a key, in the form that records have it. An enum may also be a number. A timestamp, date,
+ * time or duration may also be a text in ISO 8601 or a value of Temporal, but a duration cannot be a number.
+ * A moment for a `date` must be midnight in UTC, except in the bound of a range.
  */
-export type KeyValue = string | number | bigint | boolean | Uint8Array | Date;
+export type KeyValue = string | number | bigint | boolean | Uint8Array | Moment | Temporal.PlainTime | Temporal.Duration;
+
+/** What finds a timestamp or a date. A value without a zone is taken as UTC. */
+export type Moment = Timestamp | Temporal.Instant | Temporal.ZonedDateTime | Temporal.PlainDateTime | Temporal.PlainDate;
 
 /** A key of several fields is an array. */
 export type Key = KeyValue | readonly KeyValue[];
@@ -210,8 +215,8 @@ export function open<D = unknown>(url: string | URL, options?: Options<D>): Prom
 /**
  * As `JSON.stringify`, but spells values as `hollowcast export` does: a bigint as a number with all its digits, bytes in
  * base64, a date without a time, and `NaN` and the infinities as texts. It also takes tables, iterators, sets and maps, and
- * gives an error its message. A duration stays a number of milliseconds, and a `Float32` has the digits of a number.
- * To publish a record again, use {@link Table.stringify}.
+ * gives an error its message. A duration becomes a text such as `"PT1.5S"`, and a `Float32` has the digits of a number.
+ * `hollowcast publish` reads the result as the same record.
  */
 export function stringify(value: unknown): string;
 
@@ -369,8 +374,6 @@ export class Table<R = Fields, K = Key> implements Iterable<R> {
   readonly part: { readonly index: number; readonly count: number } | undefined;
   /** Tells to which of `count` parts a key belongs in this version. The default is the count of {@link part}. */
   partOf(key: K, count?: number): number;
-  /** Writes a record, or a changed copy of one, for `hollowcast publish`. Each duration gets the unit of its field. */
-  stringify(record: object): string;
   /**
    * Returns this table with records that have only these top-level fields. The others are neither unpacked nor
    * converted, so lookups and scans are much faster. A state remembers the last 64 selections of each table, so you
@@ -466,8 +469,8 @@ export class Search<R = Fields> implements Iterable<R> {
   orderBy(index: string | IndexDefinition<unknown>, options?: ScanOptions): Search<R>;
   /**
    * Begins behind the record with this key in the index of {@link orderBy}, such as the last one of a page. That index
-   * must include the primary key. The key stays valid in other versions and processes. Only a key with JSON, or
-   * with a duration beyond the 15 exact digits, needs its record, and throws without it.
+   * must include the primary key. The key stays valid in other versions and processes. Only a key with JSON
+   * needs its record, and throws without it.
    */
   after(key: IndexKey): Search<R>;
   /** Returns this search with records that have only these top-level fields, as {@link Table.select} does. */

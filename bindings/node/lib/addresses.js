@@ -2,7 +2,7 @@
 "use strict";
 
 const { addon } = require("./addon.js");
-const { DAY } = require("./dates.js");
+const { DAY, TIME } = require("./dates.js");
 
 /** @typedef {import("./schema.js").Member | undefined} Member */
 /** @typedef {Pick<import("./logical.js").Form, "store"> | undefined} Storing */
@@ -30,6 +30,7 @@ function searchedForm(member) {
  * @returns {Storing}
  */
 function boundForm(member) {
+  if (member?.label?.startsWith("time(")) return TIME;
   return member?.label === "ip" || member?.label === "network" ? { store: withoutInteger } : member?.form;
 }
 

@@ -47,7 +47,7 @@ const DATE = {
     return text.endsWith("Z") && text[4] === "-" ? date : new Spelled(date, text);
   },
   store(value) {
-    if (!isDate(value)) return value;
+    if (!isDate(value)) return temporalText(value) ?? value;
     const [time, exact] = [value.getTime(), Object.hasOwn(value, "exact") ? Spelled.textOf(value) : undefined];
     if (exact !== undefined) return exact;
     if (Number.isNaN(time)) throw new TypeError("an invalid Date is no key");
@@ -55,17 +55,30 @@ const DATE = {
   },
 };
 
-const DAY_MS = 86_400_000;
-
 /** The form of a date in a key. A moment within a day would miss it, and its day depends on the time zone. */
 const DAY = {
   store(/** @type {unknown} */ value) {
     const stored = DATE.store(value);
-    if (!isDate(value) || Number.isNaN(value.getTime()) || value.getTime() % DAY_MS === 0) return stored;
+    if (typeof value === "string" || !/T(?!00:00:00(\.000)?Z?$)/.test(String(stored))) return stored;
     const remedy = 'pass the day as a text such as "2026-03-04"';
-    throw new TypeError(`a Date for a field of the type date must be midnight in UTC, but is ${stored}; ${remedy}`);
+    throw new TypeError(`a moment for a field of the type date must be midnight in UTC, but is ${stored}; ${remedy}`);
   },
 };
+
+/** The form of a time of day in a key. */
+const TIME = { store: (/** @type {unknown} */ value) => temporalText(value) ?? value };
+
+/**
+ * Spells a moment, a day or a time of Temporal without its time zone and calendar. Any other value is undefined.
+ * @param {unknown} value
+ */
+function temporalText(value) {
+  if (typeof value !== "object") return undefined;
+  if (value instanceof Temporal.ZonedDateTime) return value.toInstant().toString();
+  if (value instanceof Temporal.Instant || value instanceof Temporal.PlainTime) return value.toString();
+  const hasCalendar = value instanceof Temporal.PlainDate || value instanceof Temporal.PlainDateTime;
+  return hasCalendar ? value.toString({ calendarName: "never" }) : undefined;
+}
 
 /** @param {string} text */
 function timeOf(text) {
@@ -85,4 +98,4 @@ function spell(date) {
   return Spelled.textOf(date) ?? date.toJSON()?.replace(".000Z", "Z");
 }
 
-module.exports = { DATE, DAY, spell };
+module.exports = { DATE, DAY, TIME, spell, temporalText };

@@ -6,9 +6,11 @@ const { iterate } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
 const { storerOf } = require("./logical.js");
 const { isReverse } = require("./options.js");
-const { exactBound, exactCursor } = require("./positions.js");
 const { Selections } = require("./selections.js");
 const { Table } = require("./table.js");
+
+/** Lies beyond all stored integers. */
+const BEYOND = 2 ** 64;
 
 class Index {
   #held;
@@ -36,7 +38,7 @@ class Index {
     this.#members = members;
     this.#store = storerOf(members.map(searchedForm)) ?? ((key) => key);
     const storeBound = storerOf(members.map(boundForm)) ?? ((key) => key);
-    this.#storeBound = (/** @type {unknown} */ bound) => exactBound(members, bound, storeBound(bound));
+    this.#storeBound = (/** @type {unknown} */ bound) => exactBound(members, storeBound(bound));
     this.#records = Table.projection(table);
     this.#selections = new Selections((names) => new Index(held, position, table.select(names)));
   }
@@ -93,18 +95,16 @@ class Index {
     return iterate(open(this.#held.handle, this.#position, key, isReverse(options)), this.#records);
   }
 
-  /** @param {unknown} cursor */
+  /**
+   * Parsed JSON may have lost its stored spelling, and with it its place. So a record has to confirm such a cursor.
+   * @param {unknown} cursor
+   */
   #storeCursor(cursor) {
-    const exact = exactCursor(this.#members, cursor, this.#store(cursor), (key) => this.#has(key));
-    if (exact !== undefined) return exact;
-    const problem = "the cursor has lost the last digits of a duration or the spelling of JSON";
-    const remedy = "pass the duration as a bigint in the unit of its field, or order by another index";
-    throw new HollowcastError("INVALID", `index ${this.#name}: ${problem}, and matches no single record; ${remedy}`);
-  }
-
-  /** @param {unknown[]} stored */
-  #has(stored) {
-    return addon.count(this.#held.handle, this.type, [["equal", this.#name, stored]]) > 0;
+    const stored = this.#store(cursor);
+    const hasJson = [stored].flat().some((value, at) => value !== null && this.#members[at]?.form?.name === "json");
+    if (!hasJson || addon.count(this.#held.handle, this.type, [["equal", this.#name, stored]]) > 0) return stored;
+    const problem = "the cursor may have lost the spelling of JSON, and matches no record";
+    throw new HollowcastError("INVALID", `index ${this.#name}: ${problem}; order by another index`);
   }
 
   /**
@@ -125,6 +125,21 @@ class Index {
     }
     return term;
   }
+}
+
+/**
+ * Gives a bound integers where its fields have them. There, 19.5 is the same bound as 20, whatever values follow it.
+ * @param {(import("./schema.js").Member | undefined)[]} members
+ * @param {unknown} stored
+ */
+function exactBound(members, stored) {
+  const exact = [stored].flat();
+  for (const [at, value] of exact.entries()) {
+    if (typeof value !== "number" || Number.isNaN(value) || !members[at]?.type.match(/\bU?Int\d+\b/)) continue;
+    exact[at] = BigInt(Math.ceil(Math.max(-BEYOND, Math.min(value, BEYOND))));
+    if (!Number.isInteger(value)) return exact.slice(0, at + 1);
+  }
+  return exact;
 }
 
 /**

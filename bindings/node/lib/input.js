@@ -2,6 +2,7 @@
 "use strict";
 
 const { isDate, isUint8Array } = require("node:util").types;
+const { temporalText } = require("./dates.js");
 const { stringify } = require("./json.js");
 const { formOf } = require("./logical.js");
 
@@ -23,7 +24,7 @@ class Input {
    * @returns {string}
    */
   jsonOf(value, column) {
-    const kind = column && (this.stated.get(column) ?? (isDate(value) ? "timestamp" : undefined));
+    const kind = column && (this.stated.get(column) ?? kindOf(value));
     if (column && kind) this.kinds.set(column, kind);
     const holder = kind && kind !== "map" ? undefined : column;
     if (isDate(value) && kind) return JSON.stringify(textOf(value, kind));
@@ -31,7 +32,7 @@ class Input {
     // JavaScript prints 2 ** 60 with other last digits.
     if (Number.isInteger(value) && Math.abs(value) < 2 ** 64) return String(BigInt(value));
     if (typeof value === "bigint" || isUint8Array(value) || JSON.isRawJSON(value)) return stringify(value);
-    if (typeof value?.toJSON === "function") return this.jsonOf(value.toJSON(), undefined);
+    if (typeof value?.toJSON === "function") return this.jsonOf(temporalText(value) ?? value.toJSON(), undefined);
     if (Array.isArray(value)) return `[${value.map((element) => this.jsonOf(element, holder && `${holder}[]`)).join()}]`;
     if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
     const members = Object.entries(value).map(([name, member]) => {
@@ -40,6 +41,15 @@ class Input {
     });
     return `{${members.join()}}`;
   }
+}
+
+/**
+ * Returns the logical type that a value has by its class.
+ * @param {unknown} value
+ */
+function kindOf(value) {
+  if (value instanceof Temporal.Duration) return "duration(ns)";
+  return isDate(value) ? "timestamp" : undefined;
 }
 
 /**

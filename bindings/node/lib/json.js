@@ -2,7 +2,7 @@
 "use strict";
 
 const { isDate, isMap, isUint8Array } = process.getBuiltinModule("node:util").types;
-const { spell } = require("./dates.js");
+const { spell, temporalText } = require("./dates.js");
 
 /**
  * As `JSON.parse`, but an integer beyond the safe ones is a bigint.
@@ -32,7 +32,7 @@ function plain(value) {
   if (typeof value !== "object" || value === null || JSON.isRawJSON(value)) return value;
   if (isUint8Array(value)) return value.toBase64();
   if (isDate(value)) return spell(value) ?? null;
-  if (typeof value.toJSON === "function") return plain(value.toJSON());
+  if (typeof value.toJSON === "function") return temporalText(value) ?? plain(value.toJSON());
   if (isMap(value)) return objectOf(value);
   if (Symbol.iterator in value) return Array.from(value, plain);
   const copy = Error.isError(value) ? { ...value, message: value.message } : { ...value };

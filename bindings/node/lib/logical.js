@@ -3,6 +3,7 @@
 
 const { isUint8Array } = process.getBuiltinModule("node:util").types;
 const { DATE } = require("./dates.js");
+const { durationForm } = require("./durations.js");
 const { parse, stringify } = require("./json.js");
 
 /**
@@ -42,23 +43,6 @@ const MAP = {
 };
 
 /**
- * @param {string} label
- * @returns {Form}
- */
-function duration(label) {
-  if (label === "duration(s)") {
-    const store = (/** @type {unknown} */ value) => (typeof value === "number" ? value / 1000 : value);
-    return { name: "duration", read: (count) => Number(count) * 1000, store };
-  }
-  const units = { "duration(us)": 1e3, "duration(ns)": 1e6 }[label] ?? 1;
-  return {
-    name: "duration",
-    read: (count) => Number(count) / units,
-    store: (value) => (Number.isFinite(value) ? BigInt(Math.round(value * units)) : value),
-  };
-}
-
-/**
  * Returns the form of a field, or undefined if its values stay as they are stored.
  * @param {string} type such as `List(Text)`
  * @param {string | null | undefined} label
@@ -71,7 +55,7 @@ function formOf(type, label) {
     case "date":
       return DATE;
     case "duration":
-      return duration(label);
+      return durationForm(label);
     case "bytes":
       return /\bData\b/.test(type) ? undefined : BYTES;
     case "json":

@@ -5,11 +5,9 @@ const { addon, shareKey } = require("./addon.js");
 const { keyForm } = require("./addresses.js");
 const { iterate } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
-const { stringify } = require("./json.js");
 const { storerOf } = require("./logical.js");
 const { FieldProjection, RecordProjection } = require("./projection.js");
 const { Selections } = require("./selections.js");
-const { withStoredUnits } = require("./stored.js");
 const { visit } = require("./visit.js");
 
 /** @typedef {import("./schema.js").Member} Member */
@@ -106,11 +104,6 @@ class Table {
     }
     const { store } = this.#records;
     return addon.partOf(this.#held.handle, this.#position, store === undefined ? key : store(key), count);
-  }
-
-  /** @param {object} record */
-  stringify(record) {
-    return stringify(withStoredUnits(this.#held.schema, this.#struct, record));
   }
 
   /** @param {Iterable<unknown>} keys */

@@ -92,14 +92,26 @@ test("stringify and the helper take raw JSON", async (t) => {
   assert.deepEqual([...state.table("Row")], [{ id: 9007199254740993n }]);
 });
 
-test("a table writes durations in the units of their fields", async (t) => {
-  const fields = `id @0 :Int8; took @1 :Int64 $H.logical("duration(s)"); laps @2 :List(Int64) $H.logical("duration(us)");
+test("a record with durations is published again as it was", async (t) => {
+  const schema = `struct Row $H.key(["id"]) {
+    id @0 :Int8; took @1 :Int64 $H.logical("duration(s)"); laps @2 :List(Int64) $H.logical("duration(ms)");
     box :group { wait @3 :Int64 $H.logical("duration(ns)"); } byName @4 :List(Entry) $H.logical("map");
-    steps @5 :List(Entry); struct Entry { key @0 :Text; value @1 :Int64 $H.logical("duration(s)"); }`;
-  const line = '{"id":1,"took":30,"laps":[1,1500],"box":{"wait":7},"byName":{"a":2},"steps":[{"key":"b","value":3}]}';
-  const { rows } = await tableOf(t, fields, [line]);
-  assert.equal(rows.get(1).took, 30_000);
-  assert.equal(rows.stringify(rows.get(1)), line);
-  const changed = { ...rows.select("id").get(1), took: 60_000, laps: null, byName: new Map([["c", 1000]]), added: 5 };
-  assert.equal(rows.stringify(changed), '{"id":1,"took":60,"laps":null,"byName":{"c":1},"added":5}');
+    struct Entry { key @0 :Text; value @1 :Int64 $H.logical("duration(us)"); } }`;
+  const line = `{"id":1,"took":30,"laps":[0,-1500,${2n ** 63n - 1n}],"box":{"wait":${-(2n ** 63n)}},"byName":{"a":2}}`;
+  const dataset = new Dataset(t);
+  await dataset.declare(schema, { Row: [line] });
+  const record = (await dataset.open()).state.table("Row").get(1);
+  assert.equal(
+    stringify(record),
+    '{"id":1,"took":"PT30S","laps":["PT0S","-PT1.5S",9223372036854775807],' +
+      '"box":{"wait":"-PT9223372036.854775808S"},"byName":{"a":"PT0.000002S"}}',
+  );
+  assert.match(await dataset.command("publish", dataset.file("same.jsonl", stringify(record))), /^unchanged/);
+  await dataset.command("publish", dataset.file("new.jsonl", stringify({ ...record, took: record.took.add("PT1M") })));
+  assert.equal((await dataset.command("export")).trim(), line.replace("30", "90"));
+});
+
+test("an unset text has the default of its field", async (t) => {
+  const { rows } = await tableOf(t, 'id @0 :Int8; currency @1 :Text = "EUR";', ['{"id":1}', '{"id":2,"currency":""}']);
+  assert.deepEqual([rows.get(1), rows.get(2).currency], [{ id: 1, currency: "EUR" }, ""]);
 });

@@ -21,7 +21,7 @@ async function ascending(t, columns) {
 
 const durations = (unit, values) => [`Int64 $H.logical("duration(${unit})")`, values];
 
-test("a cursor finds its place although a number lacks the last digits of a duration", async (t) => {
+test("a cursor finds its place among durations of any length", async (t) => {
   const values = [-(2n ** 63n), 4_400_000_000_000_021n, 2n ** 53n + 1n, 2n ** 62n + 1n, 2n ** 62n + 2n, 2n ** 63n - 1n];
   const units = ["s", "ms", "us", "ns"];
   const state = await ascending(t, Object.fromEntries(units.map((unit) => [unit, durations(unit, values)])));
@@ -33,9 +33,9 @@ test("a cursor finds its place although a number lacks the last digits of a dura
       assert.deepEqual(ids(forward.after(cursor)), all.slice(at + 1), `${unit} ${id}`);
       assert.deepEqual(ids(backward.after(cursor)), all.slice(0, at).reverse(), `${unit} ${id}`);
     }
-    assert.throws(() => forward.after([state.table("Row").get(6)[unit], 99]), { code: "INVALID", message: /bigint/ });
+    assert.deepEqual(ids(forward.after([state.table("Row").get(6)[unit], 99])), [5, 4]);
     assert.deepEqual(ids(forward.after([2n ** 62n + 1n, 99])), [5, 4]);
-    assert.deepEqual(ids(forward.after([1000, 99])), all.slice(1));
+    assert.deepEqual(ids(forward.after(["PT1S", 99])), all.slice(1));
   }
 });
 
@@ -46,18 +46,58 @@ test("a cursor is refused if its JSON has lost the stored spelling", async (t) =
   assert.throws(() => after(9), { code: "INVALID", message: /spelling of JSON/ });
 });
 
+test("any duration bounds a range of durations, but a number does not", async (t) => {
+  const state = await ascending(t, {
+    seconds: durations("s", [-86_400, -1, 0, 1, 2, 90]),
+    nanos: durations("ns", [-1, 0, 1_400_000, 1_400_001, 2n ** 62n - 1n, 2n ** 62n + 1n]),
+  });
+  const records = [...state.table("Row")].sort((a, b) => b.id - a.id);
+  const texts = ["-P1D", "-PT1.5S", "-PT0.5S", "PT0S", "PT0.0014S", "PT1.5S", "PT1M30S", "PT4611686018.427387904S"];
+  const [bounds, { compare }] = [texts.map((text) => Temporal.Duration.from(text)), Temporal.Duration];
+  for (const name of ["seconds", "nanos"]) {
+    for (const [from, to] of bounds.flatMap((from) => bounds.map((to) => [from, to]))) {
+      const expected = records.filter((record) => compare(record[name], from) >= 0 && compare(record[name], to) < 0);
+      assert.deepEqual(ids(state.index(name).range(from, to)), ids(expected), `${name} ${from} ${to}`);
+    }
+    assert.throws(() => state.index(name).range(1000), { name: "TypeError", message: /1000 has no unit/ });
+    assert.throws(() => state.index(name).range(Temporal.Duration.from("P1M")), RangeError);
+  }
+});
+
+test("the values of Temporal are keys and bounds", async (t) => {
+  const dataset = new Dataset(t);
+  await dataset.declare(
+    `struct Row $H.key(["at", "day", "opens", "took"]) {
+       at @0 :Text $H.logical("timestamp(ns,utc)"); day @1 :Text $H.logical("date");
+       opens @2 :Text $H.logical("time(ms)"); took @3 :Int64 $H.logical("duration(s)"); }`,
+    { Row: ['{"at":"2026-03-04T05:06:07.0000005Z","day":"2026-03-04","opens":"09:30:00.500","took":90}'] },
+  );
+  const names = ["at", "day", "opens", "took"];
+  const indexes = names.map((name) => ({ name, type: "Row", fields: [name], kind: "sorted" }));
+  const { state } = await dataset.open({ indexes });
+  const [rows, at] = [state.table("Row"), Temporal.Instant.from("2026-03-04T05:06:07.0000005Z")];
+  const day = Temporal.PlainDate.from("2026-03-04").withCalendar("japanese");
+  const key = [at, day, Temporal.PlainTime.from("09:30:00.5"), Temporal.Duration.from("PT1M30S")];
+  assert.ok(rows.has(key) && rows.has(key.with(0, at.toZonedDateTimeISO("Asia/Tokyo"))));
+  assert.ok(rows.has(key.with(0, at.toZonedDateTimeISO("UTC").toPlainDateTime())));
+  assert.ok(!rows.has(key.with(3, Temporal.Duration.from("PT90.5S"))));
+  assert.throws(() => rows.has(key.with(1, at)), { name: "TypeError", message: /midnight/ });
+  for (const [position, name] of names.entries()) {
+    const [index, value] = [state.index(name), key[position]];
+    const found = [index.find(value), index.range(value), index.range(undefined, value)];
+    assert.deepEqual(found.map((records) => records.toArray().length), [1, 1, 0], name);
+  }
+});
+
 test("any number bounds a range of integers", async (t) => {
   const state = await ascending(t, {
     signed: ["Int64", [-(2n ** 63n), -2, 1, 2, 10n ** 18n, 2n ** 63n - 1n]],
     unsigned: ["UInt64", [0, 1, 2, 2n ** 53n + 1n, 2n ** 63n, 2n ** 64n - 1n]],
     small: ["Int8", [-128, -2, -1, 1, 2, 127]],
-    seconds: durations("s", [-(2n ** 63n), -1, 0, 1, 2, 2n ** 62n + 1n]),
-    millis: durations("ms", [-2, -1, 1, 2, 1500, 2n ** 53n + 1n]),
-    nanos: durations("ns", [-1, 0, 1_400_000, 1_400_001, 2n ** 62n - 1n, 2n ** 62n + 1n]),
   });
   const records = [...state.table("Row")].sort((a, b) => b.id - a.id);
-  const numbers = [-Infinity, -1e30, -1.5, -0.5, 1.4, 2, 1500, 2 ** 62 / 1e6, 1e18, 2 ** 63, 2 ** 64, Infinity];
-  for (const name of ["signed", "unsigned", "small", "seconds", "millis", "nanos"]) {
+  const numbers = [-Infinity, -1e30, -1.5, -0.5, 1.4, 2, 1e18, 2 ** 63, 2 ** 64, Infinity];
+  for (const name of ["signed", "unsigned", "small"]) {
     for (const [from, to] of numbers.flatMap((from) => numbers.map((to) => [from, to]))) {
       const expected = ids(records.filter((record) => record[name] >= from && record[name] < to));
       assert.deepEqual(ids(state.index(name).range(from, to)), expected, `${name} ${from} ${to}`);

@@ -93,7 +93,7 @@ test("logical types have their forms in records, fields, keys and indexes", asyn
     at,
     local: new Date(Date.UTC(2026, 2, 4, 5, 6, 7)),
     days: [new Date(Date.UTC(2026, 2, 4)), new Date(Date.UTC(12345, 0, 2)), new Date(8.64e15)],
-    took: 1.5,
+    took: Temporal.Duration.from({ microseconds: 1500 }),
     price: "19.90",
     raw: Buffer.of(1, 2),
     extra: { a: [1] },
@@ -106,7 +106,7 @@ test("logical types have their forms in records, fields, keys and indexes", asyn
   }
   const finer = events.get("2026-03-04T06:06:07.500001+01:00");
   assert.deepEqual([finer.at, finer.at.exact, finer.local], [at, "2026-03-04T05:06:07.500001Z", null]);
-  assert.equal(events.get(finer.at).took, 0.007);
+  assert.equal(String(events.get(finer.at).took), "PT0.000007S");
   assert.equal(events.field("local").get(new Date(0)), undefined);
   assert.throws(() => events.get(new Date(NaN)), TypeError);
 });

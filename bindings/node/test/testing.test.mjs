@@ -22,11 +22,14 @@ test("records are like generated code expects", async (t) => {
     { name: "Item", complete: true, fields: { id: "Int32" }, optional },
     { name: "Stock", complete: true, fields: { day: "Text date" } },
   ];
-  const item = { id: 1, price: 20, local: noon, wait: 1.5, parts: [{ weight: 1 }], rates: { EUR: 1 } };
+  const wait = Temporal.Duration.from("PT0.0015S");
+  const item = { id: 1, price: 20, local: noon, wait, parts: [{ weight: 1 }], rates: { EUR: 1 } };
   const dataset = await new Dataset(t).like(shapes).publish("Item", "id", [{ ...item, sizes: null }]);
   await dataset.publish("Stock", "day", [{ day: noon }]);
   const found = (await dataset.open({ require: shapes })).state.table("Item").get(1);
-  assert.deepEqual([found.local, found.wait, found.rates], [new Date("2026-03-04T12:00:00Z"), 1.5, { EUR: 1 }]);
+  assert.deepEqual([found.local, found.rates], [new Date("2026-03-04T12:00:00Z"), { EUR: 1 }]);
+  assert.equal(found.wait.microseconds, 1500);
+  await assert.rejects(dataset.publish("Item", "id", [{ ...item, wait: 1500 }]), /has no unit/);
 });
 
 test("a Date stays one, and a fraction may follow an integer", async (t) => {

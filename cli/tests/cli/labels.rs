@@ -156,3 +156,46 @@ fn a_timestamp_without_values_waits_for_its_zone() {
         assert_eq!(sandbox.publish("1.csv", "id,at\n1,\n", &options).succeeds().stderr, "");
     }
 }
+
+#[test]
+fn durations_of_iso_8601_get_the_unit_of_their_field() {
+    let sandbox = Sandbox::new();
+    let options = ["--type=Rule", "--key=id", "--column=wait=duration(ms)"];
+    sandbox.publish("1.csv", "id,wait\n1,PT1M30S\n", &options).succeeds();
+    let change =
+        |wait: &str| sandbox.change("--upsert", "2.jsonl", &format!(r#"{{"id":2,"wait":"{wait}"}}"#), &[]);
+    for (wait, count) in [("-PT0.25S", -250), ("P1W1DT1H", 694_800_000), ("0:00:07", 7000), ("12", 12)] {
+        change(wait).succeeds();
+        sandbox.exports(&format!("id,wait\n1,90000\n2,{count}\n"), &[]);
+    }
+    for wait in ["PT0.0001S", "P1M", "P1Y", "PT", "PT1S1M", "PT-1S", "PT9223372036854776S", "soon"] {
+        change(wait).fails(3, &["2.jsonl:1", "wait", "duration(ms)", wait]);
+    }
+    assert_eq!(ids(&sandbox, &["wait>PT1M"]), [1]);
+}
+
+#[test]
+fn bytes_that_are_stored_as_base64_have_no_order() {
+    // 192.0.2.0 to 192.0.2.255, which contains 192.0.2.7.
+    let (table, question) = ("id,first,last\n1,wAACAA==,wAAC/w==\n", ["--containing", "first,last=wAACBw=="]);
+    let stored_as = |kind: &str| {
+        let (sandbox, columns) =
+            (Sandbox::new(), ["first", "last"].map(|it| format!("--column={it}={kind}")));
+        sandbox.publish("1.csv", table, &["--type=Range", "--key=id", &columns[0], &columns[1]]).succeeds();
+        sandbox
+    };
+    let (text, advice) = (stored_as("bytes"), ["base64", "--column first=Data"]);
+    for refused in [
+        &question[..],
+        &["--containing", "first=wAACBw=="],
+        &["first<=wAACBw=="],
+        &["first^=wA"],
+        &["--sort=first"],
+    ] {
+        text.run("find", refused).fails(2, &advice);
+    }
+    let overlaps = text.publish("2.csv", table, &["--no-overlap=first,last"]);
+    assert!(advice.iter().all(|part| overlaps.stderr.contains(part)), "{overlaps:?}");
+    assert_eq!(ids(&text, &["first=\"wAACAA==\""]), [1]);
+    assert_eq!(ids(&stored_as("Data"), &question), [1]);
+}

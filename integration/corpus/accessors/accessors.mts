@@ -31,7 +31,7 @@ equal(item.shape, { box: { side: 4e9, label: "b" } });
 equal(item.node, { name: "a", next: { name: "b", next: null } });
 equal([item.at, item.local], [moment, new Date("2026-03-04T05:06:07Z")]);
 equal([item.opens, item.total, item.uuid, item.plain], ["09:30:00.250", "12345678901234567890.5000", id, "no base64"]);
-equal([item.took, item.price, item.narrow, item.single], [1500, 19.9, -300, 0.1]);
+equal([item.took.total("milliseconds"), item.price, item.narrow, item.single], [1500, 19.9, -300, 0.1]);
 equal(item.extra, { a: [1] });
 equal(item.packed, Buffer.from([1, 2, 3]));
 equal(item.grid, [[1, -2], []]);
@@ -43,14 +43,15 @@ equal(shop.followItemState(state, item), { code: "NRW" });
 equal(shop.followItemSales(state, item), [{ shop: "Bonn", day: 63, amount: 129 }]);
 
 const empty = state.table(shop.Item).get(2)!;
-equal([empty.tiny, empty.year], [-5, null]);
+equal([empty.tiny, empty.motto, empty.year], [-5, "none", null]);
 equal([empty.shape, empty.node], [{ dot: null }, null]);
 equal(shop.followItemState(state, empty), undefined);
 
 equal(state.table(shop.Sale).get(["Bonn", 63])?.amount, 129);
 equal([...state.table(shop.Tables)], [{ word: "hello" }]);
 const bytes = [Buffer.from([1, 2, 3]), 18446744073709551615n, Buffer.from([0, 255])] as const;
-equal(state.table(shop.String).has(["class", true, id, moment, "19.9", "09:30:00", 60_000, -12, ...bytes]), true);
+const times = [Temporal.PlainTime.from("09:30"), Temporal.Duration.from({ minutes: 1 })] as const;
+equal(state.table(shop.String).has(["class", true, id, moment, "19.9", ...times, -12, ...bytes]), true);
 // @ts-expect-error The key has another order.
 assert.throws(() => state.table(shop.Sale).get([63, "Bonn"]));
 // @ts-expect-error The code does not know this field.

@@ -9,7 +9,10 @@ use hollowcast::state::Row;
 
 use super::{ExportError, Exporter, in_batches, values};
 use crate::ingest::json_lines::Value;
-use crate::ingest::{BYTE_ORDER_MARK, Delimiter, is_comment, is_null_of_database, is_sum, may_be_grouped};
+use crate::ingest::{
+    BYTE_ORDER_MARK, Delimiter, is_comment, is_converted, is_formula, is_null_of_database, is_sum,
+    may_be_grouped,
+};
 
 /// The dialect of an export as CSV.
 #[derive(Clone, Copy, Debug)]
@@ -143,9 +146,7 @@ fn write_cell(text: &str, delimiter: u8, out: &mut Vec<u8>) {
 
 /// Writes a text that is no formula. It is quoted for each delimiter that a spreadsheet may choose, so that no part of it begins a cell.
 fn write_inert(text: &str, delimiter: u8, out: &mut Vec<u8>) {
-    let is_formula = text.starts_with(['\t', '\r', '\n'])
-        || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
-    match (is_formula, text.contains([',', ';', '\t'])) {
+    match (is_formula(text), text.contains([',', ';', '\t'])) {
         (true, _) => write_quoted(&format!("'{text}"), out),
         (false, true) => write_quoted(text, out),
         (false, false) => write_cell(text, delimiter, out),
@@ -160,19 +161,9 @@ fn write_decimal(text: &str, delimiter: u8, out: &mut Vec<u8>) {
     }
 }
 
-/// Writes a text that must not be converted, such as `00123`, `1E5`, `SEPT2` or `true`.
+/// Writes a text that must not be converted.
 fn write_verbatim(text: &str, delimiter: u8, out: &mut Vec<u8>) {
-    const MONTHS: &str =
-        "january february march april may june july august september october november december";
-    let is_part_of_value = |word: &str| {
-        matches!(word, "" | "e" | "t" | "am" | "pm")
-            || word.len() >= 3 && MONTHS.split(' ').any(|month| month.starts_with(word))
-    };
-    let lower = text.trim().to_lowercase();
-    let is_value = lower.contains(|letter: char| letter.is_ascii_digit())
-        && !lower.starts_with(['e', 't'])
-        && lower.split(|letter: char| !letter.is_alphabetic()).all(is_part_of_value);
-    match is_value || matches!(lower.as_str(), "true" | "false") {
+    match is_converted(text) {
         true => write_quoted(&format!("'{text}"), out),
         false => write_inert(text, delimiter, out),
     }

@@ -108,7 +108,7 @@ impl Shape {
     }
 }
 
-/// Finds the first values that a field of this type and label cannot hold. A decimal or an address may be a number or a string.
+/// Finds the first values that a field of this type and label cannot hold. A decimal or an address may be a number or a string, and so may a duration.
 pub(super) fn labelled_misfit(
     shape: &Shape,
     value_type: &DeclaredType,
@@ -119,6 +119,7 @@ pub(super) fn labelled_misfit(
     match label {
         Some(Logical::Json) => None,
         Some(Logical::Ip) if has_only_digits => None,
+        Some(Logical::Duration(_)) if has_only_digits && has_strings => None,
         Some(label)
             if label.is_decimal() && has_only_digits && (*value_type == Type::Text || has_strings) =>
         {

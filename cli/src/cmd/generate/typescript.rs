@@ -60,8 +60,10 @@ fn type_of(model: &Model<'_>, shape: &Shape, member: &Member) -> String {
         (Shape::Int(64) | Shape::UInt(64), _) | (Shape::Decimal, Type::Int64 | Type::UInt64) => {
             "hollowcast.Int64".to_owned()
         }
-        (Shape::Int(_) | Shape::UInt(_) | Shape::Float(_) | Shape::Duration, _)
-        | (Shape::Decimal, Type::Float64) => "number".to_owned(),
+        (Shape::Int(_) | Shape::UInt(_) | Shape::Float(_), _) | (Shape::Decimal, Type::Float64) => {
+            "number".to_owned()
+        }
+        (Shape::Duration, _) => "globalThis.Temporal.Duration".to_owned(),
         (Shape::Text | Shape::Time | Shape::Uuid | Shape::Ip | Shape::Network | Shape::Decimal, _) => {
             "string".to_owned()
         }
@@ -87,7 +89,13 @@ fn type_of(model: &Model<'_>, shape: &Shape, member: &Member) -> String {
 
 fn key_type(model: &Model<'_>, table: &Table<'_>) -> String {
     let types: Vec<_> = table.key.iter().map(|field| type_of(model, &field.shape, field)).collect();
-    let types: Vec<_> = types.iter().map(|name| if name == "unknown" { "string" } else { name }).collect();
+    let types = table.key.iter().zip(&types).map(|(field, name)| match field.shape {
+        Shape::Json => "string",
+        Shape::Timestamp { .. } | Shape::Date => "hollowcast.Moment",
+        Shape::Time => "string | globalThis.Temporal.PlainTime",
+        _ => name.as_str(),
+    });
+    let types: Vec<_> = types.collect();
     match types[..] {
         [] => "never".to_owned(),
         [only] => only.to_owned(),

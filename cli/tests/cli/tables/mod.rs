@@ -5,6 +5,7 @@ mod archives;
 mod damage;
 mod dates;
 mod dialects;
+mod exported;
 mod json_records;
 mod limits;
 mod messages;

@@ -11,13 +11,15 @@ use super::DatePattern;
 pub(in crate::ingest) enum Kind {
     Bool,
     Integer,
-    /// An integer that may be spelled as `25:10:00`.
+    /// An integer that may be spelled as `25:10:00` or `PT25H10M`.
     Duration(TimeUnit),
     Float,
     /// Numbers that keep all their digits.
     Decimal,
     /// Plain texts.
     Text,
+    /// Any texts, in a field with a label that does not check them.
+    Unchecked,
     Date,
     /// Texts that only the encoder understands, such as addresses and the names of an enum.
     Other,
@@ -53,6 +55,7 @@ impl Kind {
             | Type::UInt32
             | Type::UInt64 => Self::Integer,
             Type::Text if label.is_none() => Self::Text,
+            Type::Text if matches!(label, Some(Logical::Utf8 | Logical::JsonText)) => Self::Unchecked,
             Type::Text if label == Some(&Logical::Date) => Self::Date,
             _ => Self::Other,
         }
@@ -127,15 +130,7 @@ impl Expected {
 
     /// Whether no field and no option asks for a number or a bool.
     pub(in crate::ingest) fn takes_text(&self, column: &str) -> bool {
-        matches!(self.kind(column), None | Some(Kind::Text | Kind::Date | Kind::Other))
-    }
-
-    /// Returns the columns that the options state to be durations.
-    pub(in crate::ingest) fn given_durations(&self) -> impl Iterator<Item = (&str, TimeUnit)> {
-        self.given.iter().filter_map(|(column, kind)| match kind {
-            Kind::Duration(unit) => Some((column.as_str(), *unit)),
-            _ => None,
-        })
+        matches!(self.kind(column), None | Some(Kind::Text | Kind::Unchecked | Kind::Date | Kind::Other))
     }
 
     pub(crate) fn has_fields(&self) -> bool {

@@ -2,6 +2,7 @@
 //!
 //! A search finds the delimiter, the sheet and the header by the columns that are [`Expected`]. A [`Sheet`] is converted to CSV once.
 
+mod apostrophes;
 mod cells;
 mod chunk_cache;
 mod chunks;
@@ -27,6 +28,8 @@ pub(super) mod source;
 mod spelling;
 mod workbook;
 
+pub(super) use apostrophes::without_apostrophe;
+pub(crate) use apostrophes::{is_converted, is_formula};
 pub(super) use cells::{Cell, Form, Rows, for_each_row, if_plain_quotes, name_the_encoding, utf8};
 pub(crate) use chunk_cache::ChunkCache;
 pub(super) use chunk_cache::{CachedChunks, Entry};

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use hollowcast::schema::limits::NAME_BYTES;
 
-use super::{Cell, Expected};
+use super::{Cell, Expected, without_apostrophe};
 use crate::ingest::bytes::{Fault, shown};
 
 /// The name of a column.
@@ -36,7 +36,8 @@ pub(in crate::ingest) fn names_of(cells: &[&Cell<'_>], expected: &Expected) -> R
             continue;
         }
         earlier.insert(text, (names.len(), 1));
-        let other = expected.similar(text).filter(|_| !expected.has(text));
+        let exported = without_apostrophe(text).filter(|name| expected.has(name));
+        let other = exported.or_else(|| expected.similar(text)).filter(|_| !expected.has(text));
         let text = other.filter(|other| taken.insert((*other).to_owned())).unwrap_or(text).to_owned();
         names.push(Name { text, is_numbered: false });
     }

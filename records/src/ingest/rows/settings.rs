@@ -1,6 +1,6 @@
 //! What is known about a source besides its bytes.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
@@ -42,6 +42,8 @@ pub(in crate::ingest) struct Decided {
     pub(in crate::ingest) footer_start: OnceLock<u64>,
     /// The dialect of a text file, and the title that it skips.
     pub(in crate::ingest) dialect: OnceLock<(Dialect, Option<String>)>,
+    /// The columns whose cells have the apostrophes of an export for spreadsheets.
+    pub(in crate::ingest) apostrophes: OnceLock<HashSet<String>>,
     /// The columns whose cells do not have the plain spelling.
     pub(in crate::ingest) readings: OnceLock<HashMap<String, Reading>>,
     /// The members of JSON whose fields spell their names in another way.

@@ -11,6 +11,8 @@ use crate::ingest::bytes::TextOptions;
 /// The largest number of significant digits that a `Float64` tells apart.
 const FLOAT_DIGITS: usize = 17;
 
+const SECOND_NANOSECONDS: i128 = 1_000_000_000;
+
 /// The spelling of all cells of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::ingest) enum Reading {
@@ -186,14 +188,40 @@ pub(in crate::ingest) fn without_thousands(cell: &str) -> Option<String> {
     Number::parse(&plain).is_some().then_some(plain)
 }
 
-/// Returns the number of units in a duration such as `25:10:00`. `3:45` is none, because it may begin with hours or with minutes.
+/// Returns the number of units in a duration such as `25:10:00` or `PT1M30.5S`, if that number is whole.
 pub(crate) fn plain_duration(cell: &str, unit: TimeUnit) -> Option<String> {
-    let (hours, rest) = cell.trim().split_once(':')?;
+    let nanoseconds = clock_duration(cell.trim()).or_else(|| iso_duration(cell.trim()))?;
+    let unit = i128::from(unit.nanoseconds());
+    (nanoseconds % unit == 0).then(|| (nanoseconds / unit).to_string())
+}
+
+/// Returns the nanoseconds of `25:10:00`. `3:45` has none, because it may begin with hours or with minutes.
+fn clock_duration(text: &str) -> Option<i128> {
+    let (hours, rest) = text.split_once(':')?;
     let (minutes, seconds) = rest.split_once(':')?;
-    let number = |part: &str| part.parse::<u32>().ok().filter(|_| !part.starts_with('+')).map(i64::from);
-    let below_60 = |part: &str| number(part).filter(|number| part.len() == 2 && *number < 60);
-    let seconds = number(hours)? * 3600 + below_60(minutes)? * 60 + below_60(seconds)?;
-    Some(seconds.checked_mul(TimeUnit::Second.nanoseconds() / unit.nanoseconds())?.to_string())
+    let below_60 = |part: &str| unsigned(part).filter(|number| part.len() == 2 && *number < 60);
+    Some((unsigned(hours)? * 3600 + below_60(minutes)? * 60 + below_60(seconds)?) * SECOND_NANOSECONDS)
+}
+
+/// Returns the nanoseconds of a duration of ISO 8601. A day has 24 hours; months and years have no fixed length.
+fn iso_duration(text: &str) -> Option<i128> {
+    let (sign, rest) = split_sign(text);
+    let rest = rest.strip_prefix('P')?;
+    let (mut halves, mut sum) = (<[&str; 2]>::from(rest.split_once('T').unwrap_or((rest, ""))), None);
+    for (half, letter, seconds) in
+        [(0, 'W', 604_800), (0, 'D', 86_400), (1, 'H', 3600), (1, 'M', 60), (1, 'S', 1)]
+    {
+        let Some((number, later)) = halves[half].split_once(letter) else { continue };
+        let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
+        let fraction = unsigned(fraction)? * 10_i128.pow(9_usize.checked_sub(fraction.len())? as u32);
+        *sum.get_or_insert(0) += (unsigned(whole)? * SECOND_NANOSECONDS + fraction) * seconds;
+        halves[half] = later;
+    }
+    sum.filter(|_| halves == ["", ""]).map(|sum: i128| if sign.is_empty() { sum } else { -sum })
+}
+
+fn unsigned(digits: &str) -> Option<i128> {
+    digits.parse::<u64>().ok().filter(|_| !digits.starts_with('+')).map(i128::from)
 }
 
 /// Removes the marks between groups of three digits. Returns `None` if a mark is elsewhere.

@@ -1,4 +1,4 @@
-//! Applies the options of a source to its parsed records: the key of a member, omitted and renamed columns, words for null, durations and thousands separators.
+//! Applies the options of a source to its parsed records: the key of a member, omitted and renamed columns, words for null, and thousands separators.
 //!
 //! The tokens are copied, so only sources with these options pay for it.
 
@@ -9,7 +9,7 @@ use super::document::{Piece, Token};
 use super::{Document, JsonParser};
 use crate::ingest::bytes::{Fault, shown};
 use crate::ingest::rows::json_records::key_field;
-use crate::ingest::rows::{Chunk, Source, plain_duration, without_thousands};
+use crate::ingest::rows::{Chunk, Source, without_thousands};
 
 /// The field for a member's value that is no object.
 const VALUE_FIELD: &str = "value";
@@ -32,8 +32,7 @@ impl<'s> RecordParser<'s> {
             || source.table().decided.members.get().is_some()
             || !options.omit.is_empty()
             || !source.fills().is_empty()
-            || !options.json_nulls.is_empty()
-            || source.table().expected.given_durations().next().is_some();
+            || !options.json_nulls.is_empty();
         Self { source, parser, has_edits, edited: Vec::new(), column: String::new() }
     }
 
@@ -208,11 +207,8 @@ impl<'s> RecordParser<'s> {
 
     fn plain_number(&self, text: &str) -> Option<String> {
         let settings = self.source.table();
-        let duration = settings.expected.given_durations().find(|(column, _)| *column == self.column);
         let has_groups = settings.options.thousands && !settings.expected.takes_text(&self.column);
-        duration
-            .and_then(|(_, unit)| plain_duration(text, unit))
-            .or_else(|| has_groups.then(|| without_thousands(text))?)
+        has_groups.then(|| without_thousands(text))?
     }
 
     fn is_null(&self, text: &str) -> bool {

@@ -5,7 +5,7 @@ use crate::ingest::bytes::{Dialect, Fault, shown};
 use crate::ingest::rows::{
     Cell, Expected, Form, Kind, Mark, NULL, Reading, ShortNumber, TableSettings, has_three_decimals,
     is_null_among_numbers, is_same_name, may_be_grouped, plain_bool, plain_duration, whole_length,
-    without_zeros,
+    without_apostrophe, without_zeros,
 };
 
 /// A column of a table.
@@ -20,6 +20,7 @@ pub(super) struct Column {
     pub(super) reading: Option<Reading>,
     nulls: Vec<String>,
     is_in_sheet: bool,
+    has_apostrophes: bool,
 }
 
 impl Column {
@@ -43,6 +44,7 @@ impl Column {
                 .filter(|word| !dialect.has_escapes || word != NULL)
                 .collect(),
             is_in_sheet: dialect.is_sheet,
+            has_apostrophes: settings.decided.apostrophes.get().is_some_and(|all| all.contains(&name)),
             name,
         }
     }
@@ -54,7 +56,7 @@ impl Column {
     /// Whether [`Column::respell`] can change a cell.
     pub(super) fn may_respell(&self) -> bool {
         let is_typed = self.kind.map_or(self.is_in_sheet, |kind| kind.is_number() || kind == Kind::Bool);
-        is_typed || !self.nulls.is_empty() || self.reading.is_some()
+        is_typed || !self.nulls.is_empty() || self.reading.is_some() || self.has_apostrophes
     }
 
     /// Gives a number, bool or date its plain spelling, and marks nulls and texts. A cell that does not fit stays as it is.
@@ -63,7 +65,7 @@ impl Column {
         let is_plain = self.nulls.is_empty()
             && !self.is_in_sheet
             && match self.kind {
-                None | Some(Kind::Text | Kind::Date | Kind::Other) => false,
+                None | Some(Kind::Text | Kind::Unchecked | Kind::Date | Kind::Other) => false,
                 Some(Kind::Bool) => matches!(&*cell.text, "true" | "false"),
                 Some(kind) => {
                     !self.has_decimal_comma() && cell.form == Form::Plain && mark_number(cell, kind)
@@ -79,6 +81,11 @@ impl Column {
 
     #[inline(never)]
     fn respell_any(&self, cell: &mut Cell<'_>) -> Result<(), Fault> {
+        if self.has_apostrophes
+            && let Some(text) = without_apostrophe(&cell.text)
+        {
+            cell.text = text.to_owned().into();
+        }
         if self.is_in_sheet
             && cell.form == Form::Plain
             && let Some(number) = without_zeros(&cell.text)
@@ -126,7 +133,7 @@ impl Column {
             return Ok(());
         }
         let plain = match kind {
-            Kind::Duration(unit) if cell.text.contains(':') => plain_duration(&cell.text, unit),
+            Kind::Duration(unit) if cell.text.contains([':', 'P']) => plain_duration(&cell.text, unit),
             _ if has_decimal_comma => Mark::Comma.plain(&cell.text),
             // A comma and the marks between thousands wait for the decision.
             _ if self.reading.is_none() && cell.text.contains(',') => None,

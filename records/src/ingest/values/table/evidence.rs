@@ -7,6 +7,7 @@ use hollowcast::schema::infer::{Place, Shape};
 
 use super::column::Column;
 use super::dates::{Patterns, is_iso_date};
+use super::marked_cells::MarkedCells;
 use super::stray_rows::Table;
 use crate::ingest::rows::{
     Cell, CellKind, DigitCheck, Form, Kind, Mark, Reading, begins_like_date, is_clearly_text, is_code,
@@ -103,6 +104,7 @@ pub(super) struct Seen {
     pub(super) has_other_words: bool,
     /// A bit for each number of decimals in a column of floats.
     pub(super) decimals: u64,
+    pub(super) marked: MarkedCells,
     /// Whether one more cell that is clearly text would only be counted.
     is_free_text: bool,
     digit_check: DigitCheck,
@@ -189,6 +191,9 @@ impl Seen {
             }
             CellKind::Text => {
                 self.shape.observe_text(text, place);
+                if expected.is_some() {
+                    self.marked.add(text);
+                }
                 let fits = expected.is_some_and(Kind::has_fractions) && is_infinite();
                 if !fits {
                     self.add_text(table, expected, cell, line);
@@ -200,7 +205,7 @@ impl Seen {
             Some(Kind::Text) if !self.is_free_text || text.starts_with(|it: char| it.is_ascii_digit()) => {
                 self.add_to_texts(text, line);
             }
-            None | Some(Kind::Text | Kind::Date | Kind::Other) => {}
+            None | Some(Kind::Text | Kind::Unchecked | Kind::Date | Kind::Other) => {}
             Some(_) if fits => {}
             Some(_) => self.keep(Sort::Misfit, line, text),
         }
@@ -359,6 +364,7 @@ impl Seen {
         self.shortest =
             self.shortest.take().into_iter().chain(later.shortest).min_by_key(|cell| cell.text.len());
         self.shape.merge(later.shape);
+        self.marked.merge(later.marked);
         self.spelled += later.spelled;
         self.whole_texts += later.whole_texts;
         self.spaced |= later.spaced;

@@ -7,6 +7,7 @@ mod column;
 mod dates;
 mod evidence;
 mod header;
+mod marked_cells;
 mod remarks;
 mod stray_rows;
 mod survey;

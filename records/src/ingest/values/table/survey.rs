@@ -7,6 +7,7 @@ use hollowcast::schema::infer::{Member, ObjectShape, Place};
 
 use super::evidence::{SAMPLE_LENGTH, Sample, Seen, Sort};
 use super::header::{Header, OddRows};
+use super::marked_cells::exported_columns;
 use super::remarks::Remarks;
 use super::stray_rows::{BELOW_TOTAL, StrayRows, Table, explain_row, if_no_header};
 use super::verdict::{Cells, choose_readings};
@@ -40,11 +41,20 @@ pub(in crate::ingest) fn survey(
     bytes_read: &BytesRead<'_>,
     remarks: &mut Remarks,
 ) -> Result<ObjectShape, InputError> {
-    let (expected, stored, decided) = (source.expected(), outlook.stored, &source.table().decided.readings);
+    let (expected, stored, decided) = (source.expected(), outlook.stored, &source.table().decided);
     let mut header = Header::read(source, expected)?;
     refuse_record_as_header(source, &header)?;
+    let mut all = Survey::of(Table { source, header: &header, stored }, file, outlook.restater, bytes_read)?;
+    let repeat = || {
+        outlook.restater.inspect(|restater| restater.give_up());
+        let header = Header::read(source, expected)?;
+        Survey::of(Table { source, header: &header, stored }, file, None, &|_| {}).map(|all| (header, all))
+    };
+    let exported = exported_columns(&all.cells(Table { source, header: &header, stored }));
+    if !exported.is_empty() && decided.apostrophes.set(exported).is_ok() {
+        (header, all) = repeat()?;
+    }
     let table = Table { source, header: &header, stored };
-    let mut all = Survey::of(table, file, outlook.restater, bytes_read)?;
     // Without the key, the first row may be no header, and inference says so.
     let has_key =
         expected.key.iter().all(|key| source.has_in_path(key) || header.names().any(|name| name == key));
@@ -57,10 +67,8 @@ pub(in crate::ingest) fn survey(
             }
             Err(error) => return Err(error),
         };
-        if !readings.is_empty() && decided.set(readings).is_ok() {
-            outlook.restater.inspect(|restater| restater.give_up());
-            header = Header::read(source, expected)?;
-            all = Survey::of(Table { source, header: &header, stored }, file, None, &|_| {})?;
+        if !readings.is_empty() && decided.readings.set(readings).is_ok() {
+            (header, all) = repeat()?;
         }
     }
     let table = Table { source, header: &header, stored };
