@@ -18,8 +18,8 @@ type field struct {
 
 // tag is the tag hollowcast of a field.
 type tag struct {
-	isKey, isSet, isText, hasNoKey bool
-	typeName, references, label    string
+	isKey, isSet, isText, isIncluded, hasNoKey bool
+	typeName, references, label                string
 }
 
 // tagWords finds the words between commas that are not in parentheses.
@@ -32,6 +32,8 @@ func tagOf(field reflect.StructField) (found tag) {
 			found.isKey = true
 		case word == "text":
 			found.isText = true
+		case word == "include":
+			found.isIncluded = true
 		case word == "set":
 			found.isSet = true
 		case word == "nokey" && field.Name == "_":

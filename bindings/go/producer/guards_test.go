@@ -150,7 +150,7 @@ func TestWhatCannotBeReadBackIsRefused(t *testing.T) {
 // cents has a price in whole units in its JSON.
 type cents struct {
 	ID    int `hollowcast:"key"`
-	Price int
+	Price int `hollowcast:"include"`
 }
 
 func (c cents) MarshalJSON() ([]byte, error) {

@@ -1,203 +1,69 @@
 package producer
 
 import (
-	"bytes"
-	"encoding/base64"
-	"encoding/hex"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"maps"
 	"reflect"
 	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"hollowcast/internal/jsonfields"
 	"hollowcast/internal/scalar"
 )
 
-// A record, and a value with a form or a text, is stored without its MarshalJSON. What that method masks or leaves
-// out is often a secret, so the guards in this file refuse it. They accept a value that is only spelled in another way.
+// A serializer, which is a MarshalJSON or MarshalText, often masks or leaves out a secret. So a value is stored without
+// its serializer only if the program includes it. Types decide that, because no output tells what another one hides.
 
-const (
-	// largestEnum tells an enum, whose name stands for its number, from an ID or a PIN.
-	largestEnum = 255
-	// dateDigits is the least that a day and a year have together, as in "March 4, 2026".
-	dateDigits = 5
-)
+// libraries matches the packages whose serializers are known to write the whole value.
+var libraries = regexp.MustCompile(`^(log/slog|math/big|github\.com/` +
+	`(cockroachdb/apd|gofrs/uuid|google/uuid|guregu/null|jackc/pgx|shopspring/decimal)(/.*)?)$`)
 
-var (
-	dateText  = regexp.MustCompile(`^\d{4}-\d\d-\d\d(T|$)`)
-	digitText = regexp.MustCompile(`\d`)
-)
+var enumName = regexp.MustCompile(`^\pL\D*$`)
 
-// guardRecord refuses a record with a field that the record's own JSON lacks.
-func guardRecord(inner encoder, record reflect.Type, fields []field) encoder {
-	if !jsonfields.IsMarshaler(record) {
-		return inner
+// refuseHiddenFields refuses a record with a serializer, unless each of its fields is included or in the key.
+func (t *table) refuseHiddenFields(fields []field) error {
+	var hidden []string
+	for _, field := range fields {
+		if !field.isIncluded && !field.isKey {
+			hidden = append(hidden, field.Name)
+		}
 	}
-	const remedy = `to leave it out, give it the tag json:"-", or to publish it, convert the records to a type without that method`
-	return checked(inner, func(value reflect.Value, _ []byte) error {
-		whole, err := json.Marshal(value.Addr().Interface())
-		if err != nil {
-			return unwritable(err, "convert the records to a type without that method")
-		}
-		var members map[string]json.RawMessage
-		isObject, renamed := json.Unmarshal(whole, &members) == nil, whole
-		if isObject {
-			others := maps.Clone(members)
-			for _, field := range fields {
-				delete(others, field.Name)
-			}
-			renamed, _ = json.Marshal(slices.Collect(maps.Values(others)))
-		}
-		for _, field := range fields {
-			member, err := value.FieldByIndexErr(field.Index)
-			if err != nil || member.IsZero() || !member.CanInterface() {
-				continue
-			}
-			shown, isListed := members[field.Name]
-			if !isListed {
-				shown = renamed
-			}
-			// The field's own methods are checked where it is stored.
-			if usual, err := json.Marshal(member.Addr().Interface()); err == nil && !shows(shown, usual, member) {
-				return fmt.Errorf("%s: the record's MarshalJSON or MarshalText hides it, but it would reach all consumers; %s", field.Name, remedy)
-			}
-		}
-		return nil
-	})
-}
-
-// guardValue refuses a single value that its type's JSON lacks.
-func guardValue(inner encoder, typ reflect.Type, at place) encoder {
-	form := scalar.Of(typ)
-	isByText := form == nil || form.Content == nil
-	if at.isText || !jsonfields.IsMarshaler(typ) || isByText && !jsonfields.WritesJSON(typ) {
-		return inner
-	}
-	remedy := `give it the tag json:"-" to leave it out, hollowcast:"json" to store what that method writes, or `
-	if isByText && writesText(typ, place{tag: tag{isText: true}}) {
-		remedy += `hollowcast:"text" to publish it`
-	} else {
-		remedy += "a type without that method to publish it"
-	}
-	return checked(inner, func(value reflect.Value, written []byte) error {
-		if value.IsZero() || string(written) == "null" {
-			return nil
-		}
-		shown, err := json.Marshal(value.Addr().Interface())
-		if err != nil {
-			return unwritable(err, remedy)
-		} else if shows(shown, written, value) {
-			return nil
-		}
-		return fmt.Errorf("the MarshalJSON or MarshalText of %v hides it, but it would reach all consumers; %s", typ, remedy)
-	})
-}
-
-// unwritable accepts that JSON lacks NaN and the years after 9999, and that pgtype.Numeric spells some zeros wrongly.
-// Any other error may be meant to protect the value.
-func unwritable(cause error, remedy string) error {
-	_, isNaN := errors.AsType[*json.UnsupportedValueError](cause)
-	_, isMisspelt := errors.AsType[*json.SyntaxError](cause)
-	if isNaN || isMisspelt || strings.Contains(cause.Error(), "year outside of range") {
+	if len(hidden) == 0 || !jsonfields.IsMarshaler(t.record) || t.cycle.included[t.record] {
 		return nil
 	}
-	return fmt.Errorf("its JSON cannot be written (%w), but it would reach all consumers; %s", cause, remedy)
+	return invalid(`%v has a MarshalJSON or MarshalText, which may hide these fields, but they would reach all consumers: %s; `+
+		`give each the tag json:"-" to leave it out or hollowcast:"include" to publish it, or pass IncludeFields[%[1]v]() to publish all`,
+		t.record, strings.Join(hidden, ", "))
 }
 
-// shows tells whether the JSON shown has all strings and numbers of the JSON usual, which stands for value.
-func shows(shown, usual []byte, value reflect.Value) bool {
-	if bytes.Equal(bytes.Trim(shown, `"`), bytes.Trim(usual, `"`)) {
+// refuseHiddenValue refuses a value whose type has a serializer, unless it is included or the serializer only formats.
+func (t *table) refuseHiddenValue(typ reflect.Type, at place) error {
+	if t.includes(typ, at) || at.isText || libraries.MatchString(typ.PkgPath()) || isFormatted(typ) {
+		return nil
+	}
+	return invalid(`%s.%s would reach all consumers, but the MarshalJSON or MarshalText of %v may hide it; give it the tag json:"-" `+
+		`to leave it out, hollowcast:"include" to publish its value, or hollowcast:"json" to store what that method writes`,
+		t.name, at.column, typ)
+}
+
+func (t *table) includes(typ reflect.Type, at place) bool {
+	return at.isIncluded || t.cycle.included[typ]
+}
+
+// isWriteOnly tells whether a type has a serializer but no method that reads its output, as a mask has.
+func isWriteOnly(typ reflect.Type) bool { return jsonfields.IsMarshaler(typ) && !readsItself(typ) }
+
+// isFormatted tells whether a type is a time, a duration, a bool or an enum, all of which have many usual spellings.
+func isFormatted(typ reflect.Type) bool {
+	switch form := scalar.Of(typ); {
+	case typ == reflect.TypeFor[time.Time]() || typ == reflect.TypeFor[time.Duration]() || typ.Kind() == reflect.Bool:
 		return true
-	}
-	text := fmt.Sprintln(leaves(shown)...)
-	plain, isNamed := letters(text), hasName(value)
-	return !slices.ContainsFunc(leaves(usual), func(leaf any) bool {
-		if isNamed {
-			return plain == ""
-		}
-		return !isWithin(leaf, text, plain)
-	})
-}
-
-// hasName tells whether a value is a duration or an enum, or a collection of them, which have many spellings.
-func hasName(value reflect.Value) bool {
-	switch kind := value.Kind(); {
-	case !value.IsValid():
-		return false
-	case kind == reflect.Pointer:
-		return hasName(value.Elem())
-	case kind == reflect.Slice || kind == reflect.Array:
-		return value.Len() > 0 && hasName(value.Index(0))
-	case kind == reflect.Struct:
-		form := scalar.Of(value.Type())
-		return form != nil && form.Content != nil && hasName(value.FieldByIndex(form.Content.Index))
+	case form != nil && form.Type != typ && (form.Label == "time(us)" || isFormatted(form.Type)):
+		return true
+	case typ.Kind() >= reflect.Int && typ.Kind() <= reflect.Uint64:
+		// Go declares no enums. Unlike an amount or an ID, an enum has a name for the number 1.
+		name := scalar.TextOfOne(typ)
+		return enumName.MatchString(name) || name == time.Nanosecond.String()
 	default:
-		return value.Type() == reflect.TypeFor[time.Duration]() || value.Type().PkgPath() != "" &&
-			(value.CanInt() && value.Int() <= largestEnum || value.CanUint() && value.Uint() <= largestEnum)
+		return false
 	}
-}
-
-func isWithin(leaf any, text, plain string) bool {
-	own := fmt.Sprint(leaf)
-	if _, isBool := leaf.(bool); isBool {
-		return own == "false" || plain != ""
-	} else if dateText.MatchString(own) {
-		return strings.HasPrefix(own, "0001-01-01") || len(digitText.FindAllString(text, dateDigits)) == dateDigits
-	}
-	spellings := []string{own}
-	if number, err := strconv.ParseFloat(own, 64); err == nil {
-		// Rounding to cents or finer counts as formatting.
-		spellings = append(spellings, strings.Trim(letters(own), "0"))
-		for places := 2; places < len(own) && strings.ContainsAny(own, ".e"); places++ {
-			spellings = append(spellings, strings.Trim(letters(strconv.FormatFloat(number, 'f', places, 64)), "0"))
-		}
-	}
-	if data, err := base64.StdEncoding.DecodeString(own); err == nil && strings.Contains(text, string(data)) {
-		return true
-	} else if err == nil {
-		spellings = append(spellings, hex.EncodeToString(data))
-	}
-	if letters(own) == "" {
-		return strings.Contains(text, strings.TrimSpace(own))
-	}
-	return slices.ContainsFunc(spellings, func(spelling string) bool { return strings.Contains(plain, letters(spelling)) })
-}
-
-// leaves returns the strings, numbers and bools of a JSON text, without the names of members.
-func leaves(text []byte) (found []any) {
-	var root any
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	_ = decoder.Decode(&root)
-	for rest := []any{root}; len(rest) > 0; rest = rest[1:] {
-		switch value := rest[0].(type) {
-		case nil:
-		case []any:
-			rest = append(rest, value...)
-		case map[string]any:
-			for _, name := range slices.Sorted(maps.Keys(value)) {
-				rest = append(rest, value[name])
-			}
-		default:
-			found = append(found, value)
-		}
-	}
-	return found
-}
-
-// letters drops letter case and punctuation.
-func letters(text string) string {
-	return strings.Map(func(letter rune) rune {
-		if unicode.IsLetter(letter) || unicode.IsDigit(letter) {
-			return unicode.ToLower(letter)
-		}
-		return -1
-	}, text)
 }

@@ -3,11 +3,9 @@ package producer_test
 import (
 	"database/sql"
 	"database/sql/driver"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,21 +20,14 @@ const secret = "4711"
 
 var stars = []byte(`"***"`)
 
-// rewritten is a record whose JSON has what write returns in the place of Value.
-type rewritten[T any] struct {
+// user has only its ID in its JSON, beside a number that has the digits of many values.
+type user[T any] struct {
 	ID    int `hollowcast:"key"`
 	Value T
-	write func(T) map[string]any
 }
 
-func (r rewritten[T]) MarshalJSON() ([]byte, error) {
-	members := r.write(r.Value)
-	members["ID"] = r.ID
-	return json.Marshal(members)
-}
-
-func shownAs[T any](value T, name string, shown any) producer.Option {
-	return producer.All([]rewritten[T]{{1, value, func(T) map[string]any { return map[string]any{name: shown} }}})
+func (u user[T]) MarshalJSON() ([]byte, error) {
+	return json.Marshal(map[string]any{"ID": u.ID, "fetched": 1980030447110})
 }
 
 type labelled struct {
@@ -78,57 +69,122 @@ func (m *maskedText) UnmarshalText(text []byte) error {
 	return nil
 }
 
+type maskedAmount int
+
+func (maskedAmount) MarshalJSON() ([]byte, error) { return stars, nil }
+
+type rating float64
+
+func (r rating) MarshalJSON() ([]byte, error) { return fmt.Appendf(nil, "%.1f", float64(r)), nil }
+
+type login struct{ Name, Pin string }
+
+func (l login) MarshalJSON() ([]byte, error) { return json.Marshal(l.Name) }
+
+// grade is an enum with a name in its text, and its number in its JSON.
+type grade uint16
+
+func (g grade) MarshalText() ([]byte, error) { return []byte([]string{"bad", "good"}[g]), nil }
+func (g grade) MarshalJSON() ([]byte, error) { return json.Marshal(int(g)) }
+
+func (g *grade) UnmarshalText(text []byte) error {
+	*g = map[string]grade{"good": 1}[string(text)]
+	return nil
+}
+
+type dottedDay struct{ sql.NullTime }
+
+func (d dottedDay) MarshalJSON() ([]byte, error) { return json.Marshal(d.Time.Format("2.1.2006")) }
+
+type yesOrNo struct{ sql.NullBool }
+
+func (y yesOrNo) MarshalJSON() ([]byte, error) {
+	return json.Marshal(map[bool]string{true: "yes", false: "no"}[y.Bool])
+}
+
 type maskedString string
 
 func (maskedString) MarshalText() ([]byte, error) { return []byte("***"), nil }
 
-func TestWhatJSONHidesIsRefused(t *testing.T) {
-	type login struct{ Name, Pin string }
+func TestARecordWithASerializerIsRefusedWhateverItsValues(t *testing.T) {
+	url := filepath.Join(t.TempDir(), "dataset")
+	for _, option := range []producer.Option{
+		producer.All([]user[string]{{1, secret}}), producer.All([]user[int]{{1, 0}}), producer.All([]user[int]{}),
+		producer.Upsert([]*user[bool]{{1, true}}), producer.All([]user[time.Time]{{1, time.Date(1980, 3, 4, 0, 0, 0, 0, time.UTC)}}),
+	} {
+		_, err := publish(t, url, option, producer.IncludeFields[labelled]())
+		fails(t, err, hollowcast.ErrInvalid, "may hide these fields, but they would reach all consumers: Value;")
+	}
+	_, err := publish(t, url, producer.All([]labelled{{1, secret}}))
+	fails(t, err, hollowcast.ErrInvalid, "consumers: Pin; give each the tag")
+}
+
+func TestAValueWithASerializerIsRefusedWhateverItIs(t *testing.T) {
 	type keyed struct {
 		Value maskedText `hollowcast:"key"`
 	}
 	valid := sql.NullString{String: secret, Valid: true}
 	for name, option := range map[string]producer.Option{
-		"masked":      shownAs(secret, "Value", "***"),
-		"left out":    shownAs(secret, "Kind", "user"),
-		"null":        shownAs(true, "Value", nil),
-		"last digits": shownAs(4111111111111234, "Value", "****1234"),
-		"year":        shownAs(time.Date(1980, 3, 4, 0, 0, 0, 0, time.UTC), "Value", 1980),
-		"nested":      shownAs([]login{{"Ada", secret}}, "Value", []string{"Ada"}),
-		"wrapper":     holding(maskedNull{valid}),
-		"error":       holding(forbiddenNull{valid}),
-		"column":      holding([]maskedColumn{{secret}}),
-		"text":        holding(maskedText(secret)),
-		"key":         producer.All([]keyed{{secret}}),
-		"string":      holding(maskedString(secret)),
+		"wrapper":  holding(maskedNull{valid}),
+		"null":     holding(maskedNull{}),
+		"error":    holding(forbiddenNull{valid}),
+		"column":   holding([]maskedColumn{{secret}}),
+		"text":     holding(map[string]*maskedText{"a": new(maskedText(secret))}),
+		"key":      producer.All([]keyed{{secret}}),
+		"string":   holding(maskedString(secret)),
+		"amount":   holding(maskedAmount(47)),
+		"rating":   holding(rating(4.5)),
+		"struct":   holding([]login{}),
+		"included": producer.All([]user[maskedNull]{{1, maskedNull{valid}}}),
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := publish(t, filepath.Join(t.TempDir(), "dataset"), option)
-			fails(t, err, hollowcast.ErrInvalid, "Value: ")
-			equal(t, strings.Contains(err.Error(), secret), false)
+			_, err := publish(t, filepath.Join(t.TempDir(), "dataset"), option, producer.IncludeFields[user[maskedNull]]())
+			fails(t, err, hollowcast.ErrInvalid, "would reach all consumers, but the MarshalJSON or MarshalText of producer_test.")
+			equal(t, strings.Contains(err.Error(), ".Value") && !strings.Contains(err.Error(), secret), true)
 		})
 	}
-	_, err := publish(t, filepath.Join(t.TempDir(), "dataset"), producer.All([]labelled{{1, secret}}))
-	fails(t, err, hollowcast.ErrInvalid, `Pin: the record's MarshalJSON or MarshalText hides it`)
 }
 
-func TestWhatJSONOnlyFormatsIsPublished(t *testing.T) {
-	day := time.Date(2026, 3, 4, 5, 6, 7, 8, time.UTC)
-	for name, option := range map[string]producer.Option{
-		"date":     shownAs(day, "Value", day.Format("January 2, 2006")),
-		"epoch":    shownAs(&day, "created", day.Unix()),
-		"duration": shownAs(90*time.Second, "Value", "1m30s"),
-		"enum":     shownAs(time.March, "Value", "March"),
-		"cents":    shownAs(1950, "Value", 19.5),
-		"rounded":  shownAs(0.126789, "Value", "0.13"),
-		"NaN":      shownAs(math.NaN(), "Value", math.NaN()),
-		"bytes":    shownAs([]byte{255, 0}, "Value", hex.EncodeToString([]byte{255, 0})),
-		"joined":   shownAs([]string{"tea", "pot"}, "tags", "TEA, POT"),
-		"nullable": shownAs(sql.NullString{String: "tea", Valid: true}, "Value", "tea"),
-		"empty":    shownAs("", "Kind", "user"),
-	} {
-		t.Run(name, func(t *testing.T) { succeeds(t, filepath.Join(t.TempDir(), "dataset"), option) })
+func stored(t *testing.T, typeName string, key any, options ...producer.Option) string {
+	t.Helper()
+	record, _ := hollowcasttest.New(t).Produce(options...).Open().State().Table(typeName).Get(key)
+	return record.String()
+}
+
+func TestTheSerializerOfATimeABoolOrAnEnumOnlyFormats(t *testing.T) {
+	type review struct {
+		Grade grade     `hollowcast:"key"`
+		Day   dottedDay `hollowcast:"date"`
+		IsNew yesOrNo
 	}
+	given := review{1, dottedDay{sql.NullTime{Time: time.Unix(86400, 0).UTC(), Valid: true}}, yesOrNo{sql.NullBool{Bool: true, Valid: true}}}
+	equal(t, stored(t, "Review", "good", producer.All([]review{given})), `{"Day":"1970-01-02","Grade":"good","IsNew":true}`)
+}
+
+// account has a serializer, and a tag on each field.
+type account struct {
+	ID     int          `hollowcast:"key"`
+	Name   string       `hollowcast:"include"`
+	Amount maskedAmount `hollowcast:"include"`
+	Rating rating       `hollowcast:"include"`
+	Note   maskedNull   `hollowcast:"include"`
+	Logins []login      `hollowcast:"include"`
+	Pin    string       `json:"-"`
+}
+
+func (account) MarshalJSON() ([]byte, error) { return stars, nil }
+
+func TestWhatIsIncludedIsStoredAsItIs(t *testing.T) {
+	given := account{1, "Ada", 47, 4.27, maskedNull{sql.NullString{String: "tea", Valid: true}}, []login{{"ada", "12"}}, secret}
+	state := hollowcasttest.New(t).Produce(producer.All([]account{given})).Open(hollowcast.RequireStruct[account]("Account")).State()
+	record, _ := state.Table("Account").Get(1)
+	equal(t, record.String(), `{"Amount":47,"ID":1,"Logins":[{"Name":"ada","Pin":"12"}],"Name":"Ada","Note":"tea","Rating":4.27}`)
+	given.Pin = ""
+	equal(t, decoded[account](t, state, "Account", 1), given)
+
+	users := producer.All([]user[maskedString]{{1, secret}})
+	options := []producer.Option{users, producer.IncludeFields[*user[maskedString]](), producer.IncludeFields[maskedString]()}
+	equal(t, stored(t, "User", 1, options...), `{"ID":1,"Value":"4711"}`)
 }
 
 func TestATagChoosesBetweenTheValueAndItsMask(t *testing.T) {
@@ -138,7 +194,5 @@ func TestATagChoosesBetweenTheValueAndItsMask(t *testing.T) {
 		Masked maskedText `hollowcast:"json"`
 		Absent maskedText `json:"-"`
 	}
-	state := hollowcasttest.New(t).Produce(producer.All([]card{{1, secret, secret, secret}})).Open().State()
-	record, _ := state.Table("Card").Get(1)
-	equal(t, record.String(), `{"ID":1,"Masked":"11","Whole":"4711"}`)
+	equal(t, stored(t, "Card", 1, producer.All([]card{{1, secret, secret, secret}})), `{"ID":1,"Masked":"11","Whole":"4711"}`)
 }

@@ -42,6 +42,12 @@ func Key[T any](field string, further ...string) Option {
 	return func(c *cycle) { c.keys[jsonfields.Pointee(reflect.TypeFor[T]())] = append([]string{field}, further...) }
 }
 
+// IncludeFields publishes all fields of the type T although its MarshalJSON or MarshalText may hide some. T is the type
+// of the records, or one within them. A field whose own type has such a method still needs the tag include.
+func IncludeFields[T any]() Option {
+	return func(c *cycle) { c.included[jsonfields.Pointee(reflect.TypeFor[T]())] = true }
+}
+
 // Message says why the version is published.
 func Message(why string) Option { return flag("--message=" + why) }
 

@@ -6,6 +6,7 @@
 //	references=Type  the field holds keys of that type
 //	set              the slice is stored sorted, without duplicates
 //	text, json       the value is stored by MarshalText or as JSON, and is not checked by reading it back
+//	include          the value is published although a MarshalJSON or MarshalText may hide it
 //	date, uuid, …    a logical type, such as decimal(9,2) or timestamp(us,utc)
 //
 // A type has the name of its struct, with a capital letter. On a field _, name=Type gives it another one, and nokey
@@ -81,6 +82,7 @@ type cycle struct {
 	arguments               []string
 	inputs                  []input
 	keys                    map[reflect.Type][]string
+	included                map[reflect.Type]bool
 	// like has the types of expected. stored asks the program for those of the dataset, once.
 	like   *storedTypes
 	stored func() (*storedTypes, error)
@@ -97,7 +99,7 @@ type cycle struct {
 // 15 s, during which the error is [hollowcast.ErrConflict].
 func Publish(ctx context.Context, url string, options ...Option) (Result, error) {
 	c := &cycle{program: cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast"), expected: hollowcast.Expect("")}
-	c.keys = map[reflect.Type][]string{}
+	c.keys, c.included = map[reflect.Type][]string{}, map[reflect.Type]bool{}
 	for _, option := range options {
 		option(c)
 	}

@@ -108,7 +108,7 @@ func (m matching) group(typ reflect.Type, name, prefix string, written map[strin
 			case own == path:
 				m.found[id], written[own] = m.innermost(field.Type, line, 0), true
 			case !strings.HasPrefix(own, path+"."):
-			case inner.Kind() == reflect.Struct && !jsonfields.IsMarshaler(inner):
+			case inner.Kind() == reflect.Struct && (!jsonfields.IsMarshaler(inner) || isWriteOnly(inner)):
 				m.found[id] = storedField{typ: "Struct", isWrapper: m.hasWrapper(inner, name, path+".")}
 				m.group(inner, name, path+".", written)
 			default:
@@ -131,7 +131,7 @@ func (m matching) innermost(typ reflect.Type, line lines.Line, depth int) stored
 	case outer != "Struct" || depth > deepest:
 	case form != nil && form.Content != nil && !found.isWrapper:
 		return m.innermost(form.Type, line, depth+1)
-	case jsonfields.IsMarshaler(typ):
+	case jsonfields.IsMarshaler(typ) && !isWriteOnly(typ):
 	case kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Array:
 		return m.innermost(typ.Elem(), line, depth+1)
 	case kind == reflect.Map:

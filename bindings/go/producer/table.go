@@ -99,10 +99,10 @@ func newTable(record reflect.Type, c *cycle) (*table, error) {
 		return nil, invalid("%v needs a key: pass the option Key, give a field the tag hollowcast:\"key\", or a field _ hollowcast:\"nokey\"", typ)
 	}
 	root, err := t.structure(typ, fields, t.name, place{})
-	if t.encode = required(readRecordBack(guardRecord(root.encode, typ, fields), typ)); len(t.expected) > 0 {
+	if t.encode = required(readRecordBack(root.encode, typ)); len(t.expected) > 0 {
 		t.lines = ""
 	}
-	return t, err
+	return t, cmp.Or(err, t.refuseHiddenFields(fields))
 }
 
 // stored returns the type that a field already has, in generated code or else in the dataset.
@@ -241,14 +241,26 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		return text("uuid", checked(plain[kind].encode, respelledUUID))
 	}
 	if single, err := t.scalarShape(typ, at); err != nil || single.encode != nil {
-		single.encode = guardValue(single.encode, typ, at)
+		if err == nil && (jsonfields.WritesJSON(typ) || jsonfields.IsMarshaler(typ) && scalar.Of(typ).Content != nil) {
+			err = t.refuseHiddenValue(typ, at)
+		}
 		return single, err
 	}
+	// What a mask writes cannot be read back, so an included value is stored without it. A lookup of a key would call it.
+	isMasked := isWriteOnly(typ) && at.label == "" && !at.isText && !at.isKey
+	if isMasked || writesText(typ, at) && jsonfields.WritesJSON(typ) {
+		if err := t.refuseHiddenValue(typ, at); err != nil {
+			return shape{}, err
+		}
+	}
 	switch kind := typ.Kind(); {
+	case isMasked && t.includes(typ, at):
 	case writesText(typ, at):
-		return text("", guardValue(readBack(marshalText, typ, at, false), typ, at))
+		return text("", readBack(marshalText, typ, at, false))
 	case kind == reflect.Interface || jsonfields.IsMarshaler(typ) || at.label == "json":
 		return text("json", readBack(marshalJSON, typ, at, true))
+	}
+	switch kind := typ.Kind(); {
 	case kind == reflect.Slice && typ.Elem().Kind() == reflect.Uint8 && !jsonfields.IsMarshaler(typ.Elem()):
 		return shape{stored: "Data", label: at.label, encode: nullable(data)}, nil
 	case kind == reflect.Slice || kind == reflect.Array:

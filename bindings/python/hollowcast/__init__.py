@@ -25,6 +25,7 @@ from ._notes import NoteWarning
 from ._operator import pin, rollback, unpin
 from ._publish import Counts, Publication, publish
 from ._search import Search
+from ._serializers import Include
 from ._state import Change, ChangedKeys, State
 from ._status import Status
 from ._table import Key, Record, Table
@@ -39,6 +40,7 @@ __all__ = [
     "Counts",
     "Error",
     "ForeignKeyError",
+    "Include",
     "Index",
     "IndexDefinition",
     "InvalidError",

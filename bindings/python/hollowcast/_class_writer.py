@@ -15,7 +15,7 @@ from . import _scalars
 from ._classes import Hint, Misfit, members_of
 from ._errors import InvalidError
 from ._scalars import Convert, checked
-from ._serializers import Serializer
+from ._serializers import Serializers
 from ._stored import Schema, Stored, Struct
 from ._values import enum_text
 
@@ -48,7 +48,8 @@ class ClassWriter:
         added_fields: The fields that stored structs gain, such as `Item.price`.
     """
 
-    def __init__(self, schema: Schema, widens: bool, accepts_break: bool) -> None:
+    def __init__(self, schema: Schema, widens: bool, accepts_break: bool, included: Collection[type]) -> None:
+        self._serializers = Serializers(included)
         self._widens, self._accepts_break = widens, accepts_break
         self.added_fields: list[str] = []
         self._stored_names = {struct.name for struct in schema.structs}
@@ -56,9 +57,10 @@ class ClassWriter:
         self._objects: dict[tuple[type, Struct | None], _Field] = {}
         self._type_name = ""
 
-    def add_type(self, name: str, cls: type, stored: Struct | None) -> Convert:
+    def add_type(self, name: str, cls: type, stored: Struct | None, key: list[str]) -> Convert:
         """Declares the struct `name`, and returns the conversion of its objects."""
         self._type_name, self._objects = name, {}
+        self._serializers.keys = {(cls, each) for each in key}
         return self._object(cls, stored, name).write
 
     def lines(self) -> Iterator[str]:
@@ -81,7 +83,7 @@ class ClassWriter:
             return known
         members = [member for member in members_of(cls) if member.is_published]
         fields: dict[str, _Field] = {}
-        serializer = Serializer.of(cls)
+        self._serializers.check(cls)
 
         def write(value: Any) -> dict[str, Any]:
             # The further fields of a subclass would be lost.
@@ -100,8 +102,6 @@ class ClassWriter:
                     raise
                 except (TypeError, ValueError, ArithmeticError) as error:
                     raise Misfit(f"{cls.__name__}.{member.attribute}: {error}") from None
-            if serializer:
-                serializer.check(value)
             return record
 
         is_group = stored is not None and stored.is_group

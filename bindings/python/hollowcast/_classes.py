@@ -178,21 +178,21 @@ def _dataclass_members(cls: Any, is_read: bool) -> abc.Iterator[Member]:
             raise InvalidError(f"{cls.__name__}.{name} is an InitVar, which is not stored: give it a default")
     for field in dataclasses.fields(cls):
         if field.init:
-            hint = _Hints(f"{cls.__name__}.{field.name}", is_read).of_field(_annotation_of(cls, field))
+            hint = _Hints(f"{cls.__name__}.{field.name}", is_read).of_field(annotation_of(cls, field))
             has_default = any(
                 each is not dataclasses.MISSING for each in (field.default, field.default_factory)
             )
             yield Member(field.name, field.name, (field.name,), field.name, hint, has_default)
 
 
-def _annotation_of(cls: Any, field: dataclasses.Field[Any]) -> Any:
+def annotation_of(cls: Any, field: dataclasses.Field[Any], has_marks: bool = False) -> Any:
     """Resolves only this annotation, because others may need imports under `TYPE_CHECKING`."""
     bases = reversed(cls.__mro__)
     owner = next(base for base in bases if field in getattr(base, "__dataclass_fields__", {}).values())
     holder = type("Holder", (), {"__module__": owner.__module__, "__annotations__": {field.name: field.type}})
     nested = {name: value for name, value in vars(owner).items() if isinstance(value, type)}
     names = {cls.__name__: cls, owner.__name__: owner, **nested}
-    return typing.get_type_hints(holder, localns=names)[field.name]
+    return typing.get_type_hints(holder, localns=names, include_extras=has_marks)[field.name]
 
 
 def _pydantic_members(cls: Any, is_read: bool) -> abc.Iterator[Member]:

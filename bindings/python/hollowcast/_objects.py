@@ -26,7 +26,9 @@ class Objects:
             return
         _refuse_options_for_frames(options)
         self._schema = Schema(_native.newest_schema(place, options["accept_break"]))
-        self._writer = ClassWriter(self._schema, options["widen"], options["accept_break"])
+        self._writer = ClassWriter(
+            self._schema, options["widen"], options["accept_break"], options["include_fields"]
+        )
         self._keys: dict[str | None, list[str]] = dict(options["keys"])
         self.frames = [self._declare(name, rows) for name, rows in self.frames]
         if unknown := self._keys.keys() - {None, *(name for name, _ in self.frames)}:
@@ -69,10 +71,9 @@ class Objects:
         stored_names = {each.attribute: each.name for each in members} | {
             each.name: each.name for each in members
         }
-        self._tables.append(
-            " ".join(["table", name, name, *(word(stored_names.get(each, each)) for each in key)])
-        )
-        return name, _records(name, rows, self._writer.add_type(name, cls, stored))
+        key = [stored_names.get(each, each) for each in key]
+        self._tables.append(" ".join(["table", name, name, *map(word, key)]))
+        return name, _records(name, rows, self._writer.add_type(name, cls, stored, key))
 
 
 def _peek(rows: Any) -> tuple[list[Any], Any]:

@@ -1,8 +1,9 @@
 """Publishes data frames."""
 
+import builtins
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, Literal, NamedTuple
@@ -62,6 +63,7 @@ def publish(
     columns: Mapping[str, str] | None = None,
     fill: Mapping[str, str] | None = None,
     include: Names = (),
+    include_fields: builtins.type | Collection[builtins.type] = (),
     references: Mapping[str, str] | None = None,
     drop_types: Names = (),
     min_count: int | Mapping[str, int] | None = None,
@@ -129,6 +131,8 @@ def publish(
             has renamed `price`, or `{"Item=price": "net"}` for one type. Pass it with each version.
         include: Columns to publish although the dataset remembers that `hollowcast publish --omit` has
             left them out.
+        include_fields: Classes whose fields are all published although their `model_serializer` may hide some.
+            A field with a serializer of its own still needs `Include`.
         references: Fields that hold keys of a type: `{"Product.brand": "Brand"}`. The dataset keeps them.
         drop_types: Types to remove. A type that has a frame is replaced, with its fields and its key.
         min_count: Refuses fewer records: `100` for each type, or `{"Airport": 100}`.
@@ -202,6 +206,8 @@ def native_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
         raise InvalidError("a version that is held back has no rollout yet: pass `plan` to `unpin`")
     if isinstance(limits := given["max_field_change"], Mapping):
         given["max_field_change"] = [f"{field}={limit}" for field, limit in limits.items()]
+    if isinstance(given["include_fields"], type):
+        given["include_fields"] = [given["include_fields"]]
     if not isinstance(missing := given["allow_missing"], bool):
         given["allow_missing"] = names(missing)
     return {

@@ -1,150 +1,149 @@
-"""Finds the values that a serializer of pydantic masks or leaves out, because they often are secrets.
+"""Refuses the fields that a serializer of pydantic may mask or leave out, because they often hold secrets.
 
-A record is stored by its fields. A serializer that only spells a value in another way doesn't matter.
+A record is stored by its fields, without its serializers. Types decide, since no output tells what another one hides.
 """
 
-import base64
-import copy
-import math
-import re
 import sys
-from collections import abc
-from datetime import date, time, timedelta
-from decimal import Decimal
-from enum import Enum
+import typing
+from collections.abc import Collection, Iterator
 from typing import Any
 
-from ._classes import Member, Misfit, is_record_class, members_of
+from ._classes import Member, annotation_of, members_of
+from ._errors import InvalidError
 
-# Rounding to cents or finer counts as formatting.
-_DECIMAL_PLACES = range(2, 18)
+# A part of a core schema of pydantic.
+type Node = dict[str, Any]
+
+# These have many usual spellings, so their serializers only format. The first is our name for a `datetime`.
+_FORMATTED = ("timestamp", "datetime", "date", "time", "duration", "timedelta", "bool", "enum")
+_CLASSES = ("model", "dataclass")
+_FIELDS = ("model-fields", "dataclass-args")
+# The keys of a node that don't describe the value that is written.
+_OTHER_KEYS = ("default", "definitions", "json_schema_input_schema", "metadata", "return_schema")
 
 
-class Serializer:
-    """Compares the objects of one class with the JSON that pydantic writes for them."""
+class Include:
+    """Publishes a field although a serializer may hide it: `price: Annotated[Money, hollowcast.Include]`.
 
-    def __init__(self, cls: Any, adapter: Any) -> None:
-        self._name, self._adapter, self._members = cls.__name__, adapter, members_of(cls)
-        fields = getattr(cls, "__pydantic_fields__", {})
-        self._aliases = {name: field.serialization_alias for name, field in fields.items()}
-        self._names = {*(member.attribute for member in self._members), *self._aliases.values()}
+    The value is stored as it is, without the serializer.
+    """
 
-    @classmethod
-    def of(cls, record: type) -> Serializer | None:
-        """Returns `None` if the program doesn't change how pydantic writes the class."""
-        if (pydantic := sys.modules.get("pydantic")) is None:
-            return None
+
+class Serializers:
+    """Checks the classes of one version.
+
+    Attributes:
+        keys: The class and the stored name of each field of a key. Naming a key publishes it.
+    """
+
+    def __init__(self, included: Collection[type]) -> None:
+        """The serializers of the whole `included` classes don't count."""
+        self.keys: set[tuple[type, str]] = set()
+        self._included = included
+        self._definitions: dict[str, Node] = {}
+
+    def check(self, cls: type) -> None:
+        """Raises `InvalidError` if a serializer may hide a published field."""
+        outline = self._outline(cls)
+        if any(map(_own_serializer, outline)) and cls not in self._included:
+            hidden = [each.attribute for each in _unmarked(cls) if (cls, each.name) not in self.keys]
+            _refuse(cls, hidden, f", or pass include_fields=[{cls.__name__}] to publish all")
+        for node in outline:
+            if node.get("type") in _CLASSES:
+                self._check_fields(node)
+
+    def _check_fields(self, owner: Node, outer: tuple[type, ...] = ()) -> None:
+        cls, members = owner["cls"], members_of(owner["cls"])
+        fields: Any = next((each["fields"] for each in self._nodes(owner["schema"]) if "fields" in each), {})
+        fields = fields if isinstance(fields, dict) else {each["name"]: each for each in fields}
+        nodes = {each: list(self._nodes(fields.get(each.attribute))) for each in members}
+        # A function that also serves another kind of value, as a general mask does, was not written to format.
+        masks = [
+            function
+            for member in members
+            for node in nodes[member]
+            if (function := self._field_serializer(node)) and not self._is_formatted(member, node)
+        ]
+
+        def hides(node: Node) -> bool:
+            # Only pydantic's own classes can exclude a field from the dataset.
+            is_excluded = node.get("serialization_exclude") or node.get("serialization_exclude_if")
+            return bool(is_excluded) or self._field_serializer(node) in masks
+
+        _refuse(cls, [each.attribute for each in _unmarked(cls) if any(map(hides, nodes[each]))], "")
+        # A plain dataclass gets the `json_encoders` of the model around it.
+        for node in (node for member in _unmarked(cls) for node in nodes[member]):
+            if node.get("type") == "dataclass" and node["cls"] not in (*outer, cls):
+                self._check_fields(node, (*outer, cls))
+
+    def _field_serializer(self, node: Node) -> object:
+        """The serializer of a whole nested class is checked with that class."""
+        function = _own_serializer(node)
+        if function and node.get("type") in _CLASSES:
+            # Its own schema has other definitions under the same names.
+            outline = Serializers(())._outline(node["cls"])
+            return None if function in map(_own_serializer, outline) else function
+        return function
+
+    def _is_formatted(self, member: Member, node: Node) -> bool:
+        """Tells whether a node of a field stands for one time, bool or enum, apart from null and validators."""
+        inner = node.get("schema") or self._definitions.get(node.get("schema_ref", ""))
+        is_own = member.hint.kind in _FORMATTED or node.get("type") in _FORMATTED
+        return is_own or bool(inner and self._is_formatted(member, inner))
+
+    def _outline(self, cls: type) -> list[Node]:
+        """Returns the nodes that stand for a whole class."""
         try:
-            adapter = pydantic.TypeAdapter(record)
+            schema = dict(sys.modules["pydantic"].TypeAdapter(cls).core_schema)
         except Exception:  # noqa: BLE001
-            # This pydantic cannot write this dataclass, which may have nothing to do with it.
-            return None
-        # The writer itself leaves out the excluded fields of pydantic's own classes.
-        sees_exclusions = hasattr(record, "__pydantic_fields__")
-        return cls(record, adapter) if _is_customised(adapter.core_schema, sees_exclusions) else None
+            # The program has no pydantic, or pydantic cannot write this dataclass.
+            return []
+        return list(self._nodes(schema))
 
-    def check(self, record: object) -> None:
-        """Raises `Misfit` for a field whose value the JSON lacks."""
-        output = self._dump(record)
-        for member in self._members:
-            if member.is_published and not self._shows(record, member, self._part(output, member)):
-                raise Misfit(
-                    f"{self._name}.{member.attribute} is hidden by a serializer, but would reach all consumers: "
-                    "to leave it out, set exclude=True on the field of a model; to publish it, use a class "
-                    "without the serializer; to publish what the serializer returns, pass the dumped dicts"
-                )
-
-    def _dump(self, record: object) -> Any:
-        try:
-            return self._adapter.dump_python(record, mode="json", warnings=False)
-        except ValueError:
-            # JSON has no place for bytes that aren't UTF-8.
-            return self._adapter.dump_python(record, warnings=False)
-
-    def _part(self, output: Any, member: Member) -> object:
-        """A serializer of the whole model may rename a field, or return no dict."""
-        if not isinstance(output, dict):
-            return output
-        for name in (member.attribute, self._aliases.get(member.attribute)):
-            if name in output:
-                return output[name]
-        return [each for name, each in output.items() if name not in self._names]
-
-    def _shows(self, record: object, member: Member, shown: object) -> bool:
-        value = getattr(record, member.attribute)
-        if shown == value or _is_usual(value, shown):
-            return True
-        # No text tells whether it stands for a date or an enum, but it must differ for another value.
-        for other in _neighbours(value):
-            twin = copy.copy(record)
-            object.__setattr__(twin, member.attribute, other)
-            if self._part(self._dump(twin), member) == shown:
-                return False
-        text = " ".join(map(str, _leaves(shown)))
-        letters = _letters(text)
-        return all(_is_within(leaf, text, letters) for leaf in _leaves(value))
+    def _nodes(self, schema: object) -> Iterator[Node]:
+        """Yields the parts of a schema. It doesn't enter classes and their fields."""
+        if isinstance(schema, list | tuple):
+            for each in schema:
+                yield from self._nodes(each)
+        elif isinstance(schema, dict):
+            self._definitions |= {each["ref"]: each for each in schema.get("definitions", ())}
+            yield schema
+            if schema.get("type") == "definition-ref":
+                yield from self._nodes(self._definitions[schema["schema_ref"]])
+            elif schema.get("type") not in (*_CLASSES, *_FIELDS):
+                yield from self._nodes([each for key, each in schema.items() if key not in _OTHER_KEYS])
 
 
-def _is_customised(schema: object, sees_exclusions: bool) -> bool:
-    if isinstance(schema, list | tuple):
-        return any(_is_customised(each, sees_exclusions) for each in schema)
-    if not isinstance(schema, dict):
-        return False
-    own = schema.get("serialization")
-    function = own.get("function") if isinstance(own, dict) else None
-    if function and not str(getattr(function, "__module__", "")).startswith("pydantic."):
-        return True
-    if not sees_exclusions and (
-        schema.get("serialization_exclude") or schema.get("serialization_exclude_if")
-    ):
-        return True
-    return _is_customised(list(schema.values()), sees_exclusions)
+def _own_serializer(node: Node) -> object:
+    """Returns the function that writes a node, unless it is one of pydantic."""
+    function = node.get("serialization", {}).get("function")
+    return None if str(getattr(function, "__module__", "")).startswith("pydantic.") else function
 
 
-def _is_usual(value: object, shown: object) -> bool:
-    """A nested model is written by its own serializer here, and is checked when its turn comes."""
-    try:
-        return bool(sys.modules["pydantic_core"].to_jsonable_python(value, by_alias=False) == shown)
-    except ValueError:
-        return False
+def _unmarked(cls: Any) -> list[Member]:
+    """Returns the published fields without `Include`."""
+
+    def annotation(name: str) -> object:
+        if field := getattr(cls, "__pydantic_fields__", {}).get(name):
+            return field.rebuild_annotation()
+        return annotation_of(cls, cls.__dataclass_fields__[name], has_marks=True)
+
+    return [
+        each for each in members_of(cls) if each.is_published and not _has_mark(annotation(each.attribute))
+    ]
 
 
-def _neighbours(value: object) -> abc.Sequence[object]:
-    if isinstance(value, date):
-        # Another day of this month, and this day four years away.
-        return [value.replace(day=value.day - 1 or 2), value + timedelta(-1461 if value.year > 5 else 1461)]
-    if isinstance(value, Enum):
-        return [each for each in type(value) if each is not value][:1]
-    return [False] if value is True else []
+def _has_mark(annotation: Any) -> bool:
+    if isinstance(annotation, typing.TypeAliasType):
+        return _has_mark(annotation.__value__)
+    is_mark = annotation is Include or isinstance(annotation, Include)
+    return is_mark or any(map(_has_mark, typing.get_args(annotation)))
 
 
-def _leaves(value: Any) -> abc.Iterator[object]:
-    cls: Any = type(value)
-    if is_record_class(cls):
-        value = [getattr(value, each.attribute) for each in members_of(cls) if each.is_published]
-    elif isinstance(value, abc.Mapping):
-        value = [*value, *value.values()]
-    if isinstance(value, abc.Sequence | abc.Set) and not isinstance(value, str | bytes):
-        for each in value:
-            yield from _leaves(each)
-    elif value is not None:
-        yield value
-
-
-def _is_within(leaf: object, text: str, letters: str) -> bool:
-    if isinstance(leaf, bool | Enum | date | time | timedelta):
-        return not leaf or bool(letters)
-    if isinstance(leaf, int | float | Decimal):
-        if not isinstance(leaf, int) and not math.isfinite(leaf):
-            return True
-        rounded = [leaf] if isinstance(leaf, int) else (f"{leaf:.{places}f}" for places in _DECIMAL_PLACES)
-        return any(_letters(str(each)).strip("0") in letters for each in rounded)
-    spellings = [str(leaf)]
-    if isinstance(leaf, bytes):
-        spellings += [leaf.hex(), base64.b64encode(leaf).decode(), leaf.decode(errors="replace")]
-    return any(_letters(each) in letters if _letters(each) else each.strip() in text for each in spellings)
-
-
-def _letters(text: str) -> str:
-    """Drops letter case and punctuation."""
-    return re.sub(r"[\W_]+", "", text.casefold())
+def _refuse(cls: type, fields: list[str], further_remedy: str) -> None:
+    if fields:
+        raise InvalidError(
+            f"a serializer may hide {', '.join(f'{cls.__name__}.{each}' for each in fields)}, which would reach "
+            "all consumers: to leave a field out, set exclude=True on it in a model; to publish it, annotate it "
+            f"as Annotated[..., hollowcast.Include]{further_remedy}"
+        )

@@ -1,7 +1,7 @@
-"""A value that a serializer hides reaches no consumer. One that it only formats is published as it is."""
+"""A field under a serializer of the program reaches consumers only if the program includes it."""
 
 import dataclasses
-import hashlib
+from collections.abc import Mapping, Sequence
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -15,7 +15,7 @@ import pytest
 from pydantic import BaseModel, Field, PlainSerializer, create_model, field_serializer, model_serializer
 
 import hollowcast
-from hollowcast import InvalidError
+from hollowcast import Include, InvalidError
 
 Masked = Annotated[str, PlainSerializer(lambda _: "***")]
 
@@ -37,109 +37,122 @@ def item_of(annotation, value, serialize=None):
 
 
 def assert_refused(item, place="Item.value"):
-    with pytest.raises(InvalidError, match=f"{place} is hidden by a serializer.*exclude=True") as refusal:
+    with pytest.raises(InvalidError, match=f"may hide {place}, which.*exclude=True.*Include") as refusal:
         hollowcast.publish("items", [item], key="id")
     assert "secret" not in str(refusal.value)
     assert not any(path.is_file() for path in Path("items").rglob("*"))
 
 
-def assert_published(item):
-    hollowcast.publish("items", [item], key="id")
+def assert_published(item, **options):
+    hollowcast.publish("items", [item], key="id", **options)
     assert hollowcast.open("items")[type(item)][1] == item
 
 
-@pytest.mark.parametrize(
-    ("annotation", "value", "serialize"),
-    [
-        (Masked, "secret", None),
-        (Masked, "!?", None),
-        (list[Masked] | None, ["secret"], None),
-        (dict[str, Masked], {"a": "secret"}, None),
-        (str, "secret", lambda text: text[-4:]),
-        (str, "secret", lambda text: hashlib.sha256(text.encode()).hexdigest()),
-        (bytes, b"secret", len),
-        (int, 4111111111111234, lambda number: f"****{number % 10000}"),
-        (float, 52.5163, round),
-        (bool, True, lambda _: "hidden"),
-        (date, date(1980, 3, 4), lambda day: day.year),
-        (date, date(1980, 3, 4), lambda day: f"{day:%d.%m.}"),
-        (Grade, Grade.BAD, lambda _: "hidden"),
-        (timedelta, timedelta(1), lambda _: None),
-        (list[str], ["open", "secret"], lambda texts: texts[:1]),
-        (Owner, Owner(id=7, mail="secret"), lambda owner: owner.id),
-        (Any, {"token": "secret"}, list),
-    ],
-)
-def test_a_hidden_value_is_refused(annotation, value, serialize):
+type MaskedAlias = Masked
+Dotted = Annotated[date, PlainSerializer(lambda day: f"{day:%d.%m.%Y}")]
+UNDER_A_SERIALIZER = [
+    (Masked, "secret", None),
+    (Masked, "", None),
+    (Masked | None, None, None),
+    (MaskedAlias, "secret", None),
+    (list[Masked] | None, ["secret"], None),
+    (Sequence[Masked], ["secret"], None),
+    (dict[str, Masked], {"a": "secret"}, None),
+    (dict[Masked, bool], {"secret": True}, None),
+    (Annotated[str, pydantic.WrapSerializer(lambda text, inner: inner(text))], "secret", None),
+    (Annotated[Masked, pydantic.AfterValidator(str.strip)], "secret", None),
+    (Annotated[Masked, pydantic.PlainValidator(str)], "secret", None),
+    (bytes, b"\xff", len),
+    (int, 47, lambda _: "4**7"),
+    (float, 4.5, lambda rating: round(rating, 1)),
+    (float, 4.27, lambda rating: round(rating, 1)),
+    (Decimal, Decimal("19.99"), float),
+    (list[date], [date(1980, 3, 4)], len),
+    (Owner, Owner(id=7, mail="secret"), lambda owner: owner.id),
+    (Any, {"token": "secret"}, list),
+]
+
+
+@pytest.mark.parametrize(("annotation", "value", "serialize"), UNDER_A_SERIALIZER)
+def test_a_field_is_refused_whatever_its_value_until_it_is_included(annotation, value, serialize):
     assert_refused(item_of(annotation, value, serialize))
+    assert_published(item_of(Annotated[annotation, Include], value, serialize))
 
 
 @pytest.mark.parametrize(
     ("annotation", "value", "serialize"),
     [
         (date, date(2024, 2, 29), lambda day: f"{day:%d %B %Y}"),
-        (date, date.max, lambda day: day.toordinal()),
-        (datetime, datetime(2026, 3, 1, 5, 6, 7, 8, UTC), lambda at: int(at.timestamp())),
-        (list[date], [date(2026, 3, 4)], lambda days: [f"{day:%x}" for day in days]),
+        (datetime | None, datetime(2026, 3, 1, 5, 6, 7, 8, UTC), lambda at: int(at.timestamp())),
+        (list[Dotted], [date(2026, 3, 4)], None),
         (timedelta, timedelta(minutes=2), timedelta.total_seconds),
         (Grade, Grade.BAD, lambda grade: grade.name.lower()),
+        (list[Annotated[Grade, PlainSerializer(str)]], [Grade.BAD], None),
         (bool, True, lambda flag: "yes" if flag else "no"),
-        (Decimal, Decimal("1234.5"), lambda price: f"${price:,.2f}"),
-        (Decimal, Decimal("19.99"), float),
-        (float, 0.126789, lambda share: round(share, 3)),
-        (int, 1950, lambda cents: cents / 100),
-        (UUID, UUID(int=77), lambda id: id.hex),
-        (IPv4Network, IPv4Network("10.0.0.0/8"), lambda network: network.exploded),
-        (bytes, b"\xff\x00", bytes.hex),
-        (str, " Tea pot", lambda text: text.strip().upper()),
-        (set[str], {"b", "a"}, lambda texts: ",".join(sorted(texts))),
-        (Masked | None, None, None),
+        (UUID, UUID(int=77), None),
+        (IPv4Network, IPv4Network("10.0.0.0/8"), None),
+        (pydantic.IPvAnyNetwork, IPv4Network("10.0.0.0/8"), None),
+        (Sequence[int], [1], None),
+        (Mapping[str, int], {"serialization": 1}, None),
+        (pydantic.SerializeAsAny[Owner], Owner(id=7, mail="open"), None),
+        (Annotated[str, pydantic.PlainValidator(str)], "open", None),
     ],
 )
-def test_a_formatted_value_is_published_as_it_is(annotation, value, serialize):
+def test_a_time_a_bool_an_enum_and_the_serializers_of_pydantic_need_no_mark(annotation, value, serialize):
     assert_published(item_of(annotation, value, serialize))
 
 
-def test_each_record_is_checked():
-    class Item(BaseModel, frozen=True):
-        id: int
-        value: str
-
-        @field_serializer("value")
-        def mask(self, value):
-            return "***" if self.id > 1 else value
-
-    assert_refused(Item(id=2, value="secret"))
-    with pytest.raises(InvalidError, match="Item:2: Item.value is hidden"):
-        hollowcast.publish("items", [Item(id=1, value="open"), Item(id=2, value="secret")], key="id")
-
-
-def test_a_serializer_of_the_model_may_rename_a_field_but_not_drop_it():
+def test_a_mask_for_several_kinds_of_fields_does_not_format_a_date():
     class Item(BaseModel):
         id: int
-        value: str
+        value: date
+        salary: int = Field(exclude=True)
 
-        @model_serializer
-        def write(self):
-            return {"id": self.id} if self.value == "secret" else {"ID": self.id, "text": self.value}
+        @field_serializer("value", "salary")
+        def mask(self, value):
+            return "***"
 
-    assert_refused(Item(id=1, value="secret"))
-    assert_published(Item(id=1, value="open"))
+    assert_refused(Item(id=1, value=date(1980, 3, 4), salary=5))
 
 
-def test_a_serializer_gets_the_names_that_its_model_asks_for():
-    class Item(BaseModel, serialize_by_alias=True):
-        id: int
-        value: str = Field(serialization_alias="Text")
-        hint: str = Field("secret", serialization_alias="Hint")
+class Employee(BaseModel):
+    id: int
+    name: Annotated[str, Include()]
+    salary: int
+    is_admin: bool = False
+    token: str = Field("", exclude=True)
+    boss: Employee | None = None
 
-        @model_serializer(mode="wrap")
-        def write(self, handler):
-            data = handler(self)
-            return data | {"Text": data["Text"].replace("secret", "***")}
+    @model_serializer
+    def public(self):
+        return {"id": self.id, "url": f"/staff/{self.id}"}
 
-    assert_refused(Item(id=1, value="secret"))
-    assert_published(Item(id=1, value="open"))
+
+def test_a_serializer_of_the_model_may_hide_all_but_the_key():
+    employee = Employee(id=1, name="Ada", salary=1, boss=Employee(id=2, name="Bo", salary=2))
+    assert_refused(employee, "Employee.salary, Employee.is_admin, Employee.boss")
+    with pytest.raises(InvalidError, match=r"Employee.id, .*include_fields=\[Employee\]"):
+        hollowcast.publish("items", [item_of(Employee, employee)], key="id", include_fields=[Owner])
+    assert_published(employee, include_fields=Employee)
+
+
+def test_including_a_class_does_not_include_a_field_with_its_own_serializer():
+    class Item(Employee):
+        value: Masked
+
+    item = Item(id=1, name="Ada", salary=1, value="secret")
+    with pytest.raises(InvalidError, match="may hide Item.value, which"):
+        hollowcast.publish("items", [item], key="id", include_fields=[Item, Employee])
+
+
+def test_a_nested_class_is_included_by_itself():
+    class Temp(Employee):
+        pass
+
+    temp, included = Temp(id=2, name="Bo", salary=2), [Temp, Employee]
+    with pytest.raises(InvalidError, match="may hide Item.value, which"):
+        hollowcast.publish("items", [item_of(Temp, temp, str)], key="id", include_fields=included)
+    assert_published(item_of(list[Temp], [temp]), include_fields=included)
 
 
 @pytest.mark.parametrize("decorate", [dataclasses.dataclass, pydantic.dataclasses.dataclass])
@@ -149,8 +162,14 @@ def test_a_dataclass_is_checked_also_within_a_model(decorate):
         id: int
         word: Masked
 
+    @decorate
+    class Open:
+        id: int
+        word: Annotated[Masked, Include] | None
+
     assert_refused(Login(1, "secret"), "Login.word")
     assert_refused(item_of(list[Login], [Login(1, "secret")]), "Login.word")
+    assert_published(item_of(Open, Open(1, "open")))
 
 
 def test_an_exclusion_in_a_plain_dataclass_is_not_ignored():
@@ -164,14 +183,18 @@ def test_an_exclusion_in_a_plain_dataclass_is_not_ignored():
 
 @pytest.mark.filterwarnings("ignore:`json_encoders` is deprecated")
 def test_the_encoders_of_a_model_count():
-    cls = create_model("Item", __config__={"json_encoders": {str: lambda _: "***"}}, id=int, value=str)
-    assert_refused(cls(id=1, value="secret"))
+    @dataclasses.dataclass
+    class Login:
+        word: str
 
+    def item(encoded, value):
+        settings = {"json_encoders": {encoded: lambda _: "***"}}
+        return create_model("Item", __config__=settings, id=int, value=type(value))(id=1, value=value)
 
-def test_bytes_without_json_do_not_stop_the_check():
-    cls = create_model("Item", id=int, data=bytes, value=Masked)
-    assert_refused(cls(id=1, data=b"\xff", value="secret"))
-    assert_published(cls(id=1, data=b"\xff", value=""))
+    assert_refused(item(str, "secret"))
+    assert_refused(item(Owner, Owner(id=7, mail="secret")))
+    assert_refused(item(str, Login("secret")), "Login.word")
+    assert_published(item(date, date(2026, 3, 4)))
 
 
 @pytest.mark.parametrize("annotation", [pydantic.SecretStr, pydantic.Secret[str], Any])
@@ -181,13 +204,14 @@ def test_a_secret_is_refused(annotation):
         hollowcast.publish("items", [item_of(annotation, value)], key="id")
 
 
-def test_the_remedies_work():
+def test_an_excluded_field_and_dumped_dicts_need_no_mark():
     class Item(BaseModel):
         id: int
-        value: Masked
+        value: Annotated[Masked, Include]
         token: Masked = Field("", exclude=True)
 
-    hollowcast.publish("masked", [Item(id=1, value="secret").model_dump()], key="id")
+    item = Item(id=1, value="open", token="secret")
+    hollowcast.publish("masked", [item.model_dump()], key="id")
     assert hollowcast.open("masked")["Masked"][1] == {"id": 1, "value": "***"}
-    hollowcast.publish("items", [Item(id=1, value="", token="secret")], key="id")
-    assert hollowcast.open("items")["Item"][1] == {"id": 1, "value": ""}
+    hollowcast.publish("items", [item], key="id")
+    assert hollowcast.open("items")["Item"][1] == {"id": 1, "value": "open"}

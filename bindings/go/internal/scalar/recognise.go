@@ -196,6 +196,23 @@ func (t trial) writesOnlyDecimals() bool {
 	return true
 }
 
+// TextOfOne returns what an integer type writes for 1, as its text or else as a string of JSON. It is empty otherwise.
+func TextOfOne(typ reflect.Type) string {
+	pointer := reflect.New(typ)
+	pointer.Elem().Set(reflect.ValueOf(1).Convert(typ))
+	var text string
+	succeeds(func() error {
+		if own, ok := pointer.Interface().(encoding.TextMarshaler); ok {
+			written, err := own.MarshalText()
+			text = string(written)
+			return err
+		}
+		written, _ := json.Marshal(pointer.Interface())
+		return json.Unmarshal(written, &text)
+	})
+	return text
+}
+
 // text returns the form of a type with MarshalText: a logical type, or a plain text if its JSON is just that text.
 func (t trial) text() *Form {
 	if form := t.labelled(); form != nil {
