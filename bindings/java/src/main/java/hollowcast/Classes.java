@@ -182,8 +182,7 @@ final class Classes {
                         + property.field().getDeclaringClass().getName() + "; rename one, or make it transient");
             }
             new KotlinFields(options.converters).checkType(property, place.text, null);
-            type.add(member(property, isIncluded(owner, name) || options.isForTests ? property::get
-                    : Serializers.getter(owner, property, remedy(owner, name)), place));
+            type.add(member(property, place));
         }
         if (owner.raw().isEnum()) {
             type.add(Scalars.member("_name", owner.raw(), null, self -> self, likeHollow));
@@ -223,7 +222,8 @@ final class Classes {
                 + ".class, \"" + field + "\")";
     }
 
-    private Member member(Property property, Function<Object, Object> getter, Place place) {
+    private Member member(Property property, Place place) {
+        Function<Object, Object> getter = property::get;
         Field field = property.field();
         Class<?> raw = property.type().known(place);
         Member inline = null;

@@ -2,7 +2,6 @@ package hollowcast;
 
 import hollowcast.JavaType.Property;
 import java.lang.annotation.Annotation;
-import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.Objects;
@@ -20,15 +19,24 @@ final class HiddenFields {
                         || Serializers.mayHide(mark, property.type())),
                 on(supertypes(owner.raw())).filter(mark -> leavesOut(mark, owner, property)
                         || !owner.raw().isEnum() && Serializers.mayHide(mark, owner)),
+                jsonValue(owner, property),
                 on(supertypes(property.type().raw())).filter(mark -> isSet(mark, "JsonIgnoreType")))
                 .flatMap(marks -> marks).findFirst().map(mark -> "@" + nameOf(mark));
     }
 
-    /** Returns the field or method with {@code @JsonValue}, which is all that the JSON of a class shows. */
-    static Optional<AccessibleObject> jsonValue(Class<?> type) {
-        return supertypes(type).<AccessibleObject>flatMap(parent -> Stream.concat(Stream.of(parent.getDeclaredFields()),
-                        Annotations.methods(parent).filter(method -> method.getParameterCount() == 0)))
-                .filter(member -> on(Stream.of(member)).anyMatch(mark -> isSet(mark, "JsonValue"))).findFirst();
+    /**
+     * The member with {@code @JsonValue} is all that the JSON of a class shows, so it hides the other fields. It only
+     * formats an enum, and a class that wraps one date, bool or enum.
+     */
+    private static Stream<Annotation> jsonValue(JavaType owner, Property property) {
+        if (owner.raw().isEnum() || on(members(owner, property)).anyMatch(mark -> isSet(mark, "JsonValue"))
+                || Serializers.isFormatted(Scalars.boxed(property.type().raw()))
+                        && owner.declaredProperties().size() == 1) {
+            return Stream.empty();
+        }
+        return on(supertypes(owner.raw()).<AnnotatedElement>flatMap(parent ->
+                        Stream.concat(Stream.of(parent.getDeclaredFields()), Annotations.methods(parent))))
+                .filter(mark -> isSet(mark, "JsonValue"));
     }
 
     private static boolean hidesMember(Annotation mark) {

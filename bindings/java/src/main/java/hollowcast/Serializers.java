@@ -1,25 +1,16 @@
 package hollowcast;
 
-import hollowcast.JavaType.Property;
 import java.lang.annotation.Annotation;
-import java.lang.reflect.AccessibleObject;
-import java.lang.reflect.Field;
 import java.lang.reflect.Method;
-import java.math.BigDecimal;
 import java.util.Calendar;
 import java.util.Date;
-import java.util.Locale;
-import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Tells the serializers of Jackson, Gson and JSON-B that may mask a value from those that only format it. */
 final class Serializers {
     private static final Set<String> WITH_VALUE = Set.of("JsonAdapter", "JsonbTypeAdapter", "JsonbTypeSerializer");
     private static final Set<String> WRITING_METHODS = Set.of("serialize", "convert", "write", "adaptToJson");
-    private static final Pattern PUNCTUATION = Pattern.compile("[^\\p{L}\\p{N}]+");
 
     private Serializers() { }
 
@@ -45,22 +36,6 @@ final class Serializers {
                 .filter(type -> type != Void.class && !type.getSimpleName().equals("None"));
     }
 
-    /** Returns the getter of a field. It refuses a value that the {@code @JsonValue} of its owner doesn't show. */
-    static Function<Object, Object> getter(JavaType owner, Property property, String remedy) {
-        AccessibleObject shown = owner.raw().isEnum() ? null : HiddenFields.jsonValue(owner.raw()).orElse(null);
-        if (shown == null || shown.equals(property.field()) || !shown.trySetAccessible()) {
-            return property::get;
-        }
-        return object -> {
-            Object value = property.get(object);
-            if (value != null && !shows(read(shown, object), value)) {
-                throw new IllegalArgumentException(owner.raw().getName() + "." + property.name()
-                        + " is hidden by @JsonValue, but would reach all consumers" + remedy);
-            }
-            return value;
-        };
-    }
-
     private static boolean onlyFormats(Class<?> serializer, JavaType type) {
         if (serializer.getName().matches(".*\\.jackson\\.(databind|datatype)\\..*")) {
             // ToStringSerializer calls a method that a class of the program may use to mask itself.
@@ -80,38 +55,8 @@ final class Serializers {
                 && type.arguments().stream().allMatch(Serializers::hasPlainText);
     }
 
-    private static boolean isFormatted(Class<?> type) {
+    static boolean isFormatted(Class<?> type) {
         return Enum.class.isAssignableFrom(type) || type == Boolean.class || type.getName().startsWith("java.time.")
                 || Date.class.isAssignableFrom(type) || Calendar.class.isAssignableFrom(type);
-    }
-
-    private static boolean shows(Object json, Object value) {
-        if (json == null || Objects.deepEquals(json, value) || isFormatted(value.getClass())) {
-            return json != null;
-        } else if (value instanceof Iterable<?> elements) {
-            for (Object element : elements) {
-                if (element != null && !shows(json, element)) {
-                    return false;
-                }
-            }
-            return true;
-        }
-        String own = value instanceof BigDecimal number ? number.stripTrailingZeros().toPlainString()
-                : value.toString();
-        String text = json.toString();
-        return letters(own).isEmpty() ? text.contains(own) : letters(text).contains(letters(own));
-    }
-
-    private static String letters(String text) {
-        return PUNCTUATION.matcher(text).replaceAll("").toLowerCase(Locale.ROOT);
-    }
-
-    private static Object read(AccessibleObject member, Object owner) {
-        try {
-            return member instanceof Field field ? field.get(owner) : ((Method) member).invoke(owner);
-        } catch (ReflectiveOperationException failure) {
-            throw new IllegalArgumentException("cannot tell what @JsonValue shows, because " + member + " has failed",
-                    failure);
-        }
     }
 }

@@ -102,6 +102,8 @@ class SerializersTest extends Fixture {
         record Renamed(String name, @JsonProperty("code") String pin) { }
         record Session(Token token) { }
         record Reduced(@JsonValue String name, String pin) { }
+        record Staff(@JsonValue int id, LocalDate born) { }
+        record Paid(@JsonValue int id, int salary) { }
 
         var login = new Login("Ada", SECRET);
         return Stream.of(Arguments.of("Card.pin has @JsonSerialize", new Card(1, SECRET)),
@@ -116,8 +118,10 @@ class SerializersTest extends Fixture {
                 Arguments.of("Team.logins has @JsonIgnoreProperties", new Team(List.of(login))),
                 Arguments.of("Chosen.pin has @JsonIncludeProperties", new Chosen("Ada", SECRET)),
                 Arguments.of("Renamed.pin", new Renamed("Ada", SECRET)),
-                Arguments.of("Token.text is hidden by @JsonValue", new Session(new Token(SECRET))),
-                Arguments.of("Reduced.pin is hidden by @JsonValue", new Reduced("Ada", SECRET)));
+                Arguments.of("Token.text has @JsonValue", new Session(new Token(SECRET))),
+                Arguments.of("Reduced.pin has @JsonValue", new Reduced("Ada", SECRET)),
+                Arguments.of("Staff.born has @JsonValue", new Staff(1057, LocalDate.of(4711, 1, 1))),
+                Arguments.of("Paid.salary has @JsonValue", new Paid(1057, 57)));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -141,23 +145,25 @@ class SerializersTest extends Fixture {
 
     @Test
     void aSerializerThatOnlyFormatsNeedsNoConsent() throws Exception {
-        record Sku(String value) {
+        record Sku(@JsonValue String value) { }
+        record Opening(LocalDate day) {
             @JsonValue
             String printed() {
-                return "SKU-" + value;
+                return "since " + day;
             }
         }
         @PrimaryKey("id")
         @JsonSerialize
-        @JsonIncludeProperties({"id", "first_day", "days", "closed", "sku", "login"})
+        @JsonIncludeProperties({"id", "first_day", "days", "closed", "sku", "opening", "login"})
         record Shop(@JsonSerialize(using = ToStringSerializer.class) long id,
                 @JsonSerialize(using = Dotted.class) LocalDate firstDay,
                 @JsonSerialize(contentUsing = Dotted.class) List<LocalDate> days,
-                @JsonSerialize(converter = Numbered.class) DayOfWeek closed, Sku sku,
+                @JsonSerialize(converter = Numbered.class) DayOfWeek closed, Sku sku, Opening opening,
                 @JsonIgnoreProperties("hibernateLazyInitializer") Login login) { }
 
         var day = LocalDate.of(2026, 3, 4);
-        var shop = new Shop(1, day, List.of(day), DayOfWeek.SUNDAY, new Sku("t1"), new Login("Ada", "0"));
+        var shop = new Shop(1, day, List.of(day), DayOfWeek.SUNDAY, new Sku("t1"), new Opening(day),
+                new Login("Ada", "0"));
         builder().build().runCycle(cycle -> cycle.add(shop));
         assertEquals(shop, dataset.open().state().table(Shop.class).get(1L));
     }
