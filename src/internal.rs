@@ -197,6 +197,7 @@ pub mod mirror {
 
 pub mod omitted {
     pub use crate::omitted::Omissions;
+    pub use crate::omitted::path::is_within;
 }
 
 pub mod producer {

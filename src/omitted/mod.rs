@@ -18,13 +18,15 @@ pub struct Omissions {
     pub nulls: FieldsByType,
     /// The decimal marks and date patterns of columns, as `COLUMN=SPELLING`. The copy does not have them.
     pub spellings: FieldsByType,
+    /// The columns that a person has included in the next version. They are not stored.
+    pub included: FieldsByType,
 }
 
 impl Omissions {
     /// Reads the tags of a manifest.
     pub(crate) fn read(tags: &Tags) -> Self {
         let [nulls, spellings] = SPELLINGS.map(|list| list.read(tags));
-        Self { columns: OMITTED.read(tags), nulls, spellings }
+        Self { columns: OMITTED.read(tags), nulls, spellings, included: FieldsByType::default() }
     }
 
     /// Replaces the lists in the tags of a manifest. Returns false if the words for null or the spellings do not fit.

@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use crate::schema::{Field, FieldKind, Logical, Schema, Type};
+use crate::schema::stored_fields::columns_of;
+use crate::schema::{Field, FieldKind, FieldsByType, Logical, Schema, Type};
 use crate::wire::field_values::has_value;
 use crate::wire::{DynamicStruct, DynamicValue};
 
@@ -37,12 +38,29 @@ impl ColumnPath {
         &self.steps[1..]
     }
 
+    /// Tells whether a version that does not fill the `listed` fields of the type fills nothing here.
+    pub(crate) fn is_unfilled(&self, schema: &Schema, type_name: &str, listed: &FieldsByType) -> bool {
+        let (filled, unfilled): (Vec<_>, Vec<_>) = columns_of(schema, type_name, |_| true)
+            .into_iter()
+            .partition(|(_, field)| !listed.contains(type_name, &field.name));
+        // A group is not listed itself, but its fields are.
+        let is_inner = |(column, _): &(String, _)| is_within(column, self.column());
+        unfilled.iter().any(|(column, _)| is_within(self.column(), column))
+            || unfilled.iter().any(is_inner) && !filled.iter().any(is_inner)
+    }
+
     /// Returns the values that a record has here, as texts. Null and what was never written are no values.
     pub(crate) fn values(&self, schema: &Schema, record: DynamicStruct<'_>) -> Vec<String> {
         let mut found = Vec::new();
         collect(schema, (DynamicValue::Struct(record), None), &self.steps, &mut found);
         found
     }
+}
+
+/// Tells whether a path of columns is `outer`, or leads into it.
+#[must_use]
+pub fn is_within(column: &str, outer: &str) -> bool {
+    column.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }
 
 struct Search<'s> {

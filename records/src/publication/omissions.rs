@@ -4,11 +4,11 @@
 
 use std::collections::BTreeSet;
 
+use hollowcast::Result;
 use hollowcast::advice::{Advice, Message};
 use hollowcast::internal::omitted::Omissions;
 use hollowcast::internal::producer::Remembered;
 use hollowcast::schema::Schema;
-use hollowcast::{Error, ErrorKind, Result};
 
 use super::types::TypeInput;
 use super::{InputOptions, OptionsError};
@@ -82,6 +82,7 @@ impl TypeOmissions {
         if let Some(columns) = next.columns.0.get_mut(name) {
             columns.retain(|column| !self.included.contains(column));
         }
+        next.included.0.insert(name.clone(), self.included.clone());
         next.nulls.0.extend(self.nulls.clone().map(|nulls| (name.clone(), nulls)));
         if !self.spellings.is_empty() {
             next.spellings.0.insert(name.clone(), self.spellings.clone());
@@ -99,24 +100,11 @@ pub(super) struct VersionOmissions {
 }
 
 impl VersionOmissions {
-    /// Returns what the dataset is to remember, after what it remembers `now`.
-    ///
-    /// Fails if another writer has meanwhile omitted a column that the input `has`.
-    pub(super) fn next(&self, now: &Remembered, has: impl Fn(&str, &str) -> bool) -> Result<Omissions> {
-        let mut next = now.omissions.clone();
+    /// Returns what the dataset is to remember. `now` is given if that may have changed since the input was read.
+    pub(super) fn next(&self, now: Option<&Remembered>) -> Omissions {
+        let mut next = now.unwrap_or(&self.remembered).omissions.clone();
         self.types.iter().for_each(|own| own.apply_to(&mut next));
-        for own in &self.types {
-            let mut all = next.columns.get(&own.type_name).into_iter().flatten();
-            if let Some(column) = all.find(|column| !own.contains(column) && has(&own.type_name, column)) {
-                let facts = format!(
-                    "the dataset omits column {column} of {}, which was not known when the records were read: try again, or ",
-                    own.type_name
-                );
-                let message = Message::new(facts) + Advice::Omit(format!("{}{column}", own.prefix));
-                return Err(Error::advising(ErrorKind::Conflict, message.on_one_line()));
-            }
-        }
-        Ok(next)
+        next
     }
 }
 

@@ -335,7 +335,7 @@ impl Publisher {
         let newest = Driver::load_outline(&mut standby).await?;
         newest.iter().try_for_each(|newest| self.refuse_fed(newest))?;
         let records = self.after(&mut standby, newest.as_deref(), records).await?;
-        records.describe_to(&mut standby)?;
+        records.describe_to(&mut standby);
         Ok((Driver::claim(standby).await?, records))
     }
 

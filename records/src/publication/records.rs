@@ -6,9 +6,8 @@ use std::sync::Mutex;
 use hollowcast::Result;
 use hollowcast::identifiers::ContentHash;
 use hollowcast::internal::fleet::Demand;
-use hollowcast::internal::omitted::Omissions;
 use hollowcast::internal::prelude::*;
-use hollowcast::internal::producer::{Caveats, Remembered};
+use hollowcast::internal::producer::Caveats;
 use hollowcast::internal::state::RowComparison;
 use hollowcast::internal::unfilled::FieldsByType;
 use hollowcast::internal::wire::{StructReader, key_text};
@@ -68,7 +67,7 @@ impl Records {
             true => Some(producer.remembered().await?),
             false => None,
         };
-        producer.set_omissions(self.next_omissions(now.as_ref())?);
+        producer.set_omissions(self.omissions.as_ref().map(|own| own.next(now.as_ref())));
         producer.set_lacking_fields(self.lacking());
         producer.set_caveats(self.caveats.clone());
         producer.set_schema(self.schema.clone());
@@ -111,7 +110,7 @@ impl Records {
         options: CycleOptions,
         progress: &dyn Progress,
     ) -> Result<DryRun> {
-        self.describe_to(standby)?;
+        self.describe_to(standby);
         let options = self.cycle_options(options)?;
         match self.options.content {
             Content::Complete => {
@@ -131,12 +130,11 @@ impl Records {
     }
 
     /// Gives a producer the schema of the records, the fields that they lack, and the columns that they omit.
-    pub(super) fn describe_to(&self, standby: &mut Standby) -> Result<()> {
+    pub(super) fn describe_to(&self, standby: &mut Standby) {
         standby.set_schema(self.schema.clone());
         standby.set_lacking_fields(self.lacking());
         standby.set_caveats(self.caveats.clone());
-        standby.set_omissions(self.next_omissions(None)?);
-        Ok(())
+        standby.set_omissions(self.omissions.as_ref().map(|own| own.next(None)));
     }
 
     fn lacking(&self) -> FieldsByType {
@@ -145,15 +143,6 @@ impl Records {
             Some(origin) => origin.lacking.clone(),
             None => FieldsByType(self.types.iter().filter_map(of_files).collect()),
         }
-    }
-
-    /// Returns what the dataset is to remember. `now` is given if it may have changed since the input was read.
-    fn next_omissions(&self, now: Option<&Remembered>) -> Result<Option<Omissions>> {
-        let has = |type_name: &str, column: &str| {
-            self.types.iter().any(|input| input.name == type_name && input.has_column(column))
-                || self.origin.as_ref().is_some_and(|origin| origin.has_column(type_name, column))
-        };
-        self.omissions.as_ref().map(|own| own.next(now.unwrap_or(&own.remembered), has)).transpose()
     }
 
     /// Describes the keys to remove that `state` does not have, which mostly means that their file has the wrong format.

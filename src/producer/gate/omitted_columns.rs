@@ -1,7 +1,7 @@
 //! Refuses a version that would publish a column which the dataset omits, under its own name or under a new one.
 //!
-//! A writer of files leaves such columns out while it reads, and says so with `set_omissions`. The records of all other
-//! writers are searched here.
+//! Only this check decides which names an omission covers, and it judges all writers. A writer of files drops the columns
+//! with exactly the omitted names while it reads, so that it can pass.
 
 use std::collections::BTreeMap;
 
@@ -30,8 +30,10 @@ pub(super) const NAME: &str = "omitted columns";
 #[derive(Clone, Default)]
 pub(in crate::producer) struct Omitted {
     columns: FieldsByType,
-    /// Whether the writer has left them out itself.
+    /// Whether the writer drops the columns with exactly these names.
     are_left_out: bool,
+    /// The columns that are public although their names may resemble an omitted one.
+    public: FieldsByType,
     /// Before the first version: those that the state directory knows from an earlier dataset at the same URL.
     former: FieldsByType,
 }
@@ -47,6 +49,10 @@ impl Omitted {
         loader: &VersionLoader,
         newest: &Newest,
     ) -> Result<Self> {
+        Ok(Self::listed(own, loader, newest).await?.after(newest))
+    }
+
+    async fn listed(own: Option<&Omissions>, loader: &VersionLoader, newest: &Newest) -> Result<Self> {
         let columns = match own {
             Some(omissions) => omissions.columns.clone(),
             None => {
@@ -57,7 +63,46 @@ impl Omitted {
         };
         let former = newest.reference.is_none().then(|| former_omissions(loader));
         let former = former.transpose()?.unwrap_or_default().without(&columns);
-        Ok(Self { columns, are_left_out: own.is_some(), former })
+        let public = own.map_or_default(|omissions| omissions.included.clone());
+        Ok(Self { columns, are_left_out: own.is_some(), public, former })
+    }
+
+    /// Spares the fields that the newest version populates, because a dataset may publish `type` and omit `_type`.
+    fn after(mut self, newest: &Newest) -> Self {
+        let schema = newest.state.schema();
+        for (name, column) in self.columns.iter() {
+            let paths = similar_paths(schema, name, column).into_iter();
+            for path in paths.filter(|it| it.is_field && !it.is_unfilled(schema, name, &newest.unfilled())) {
+                self.public.insert(name, path.column());
+            }
+        }
+        self
+    }
+
+    /// Returns the places of a type that the omission of `column` covers: those with its name, and those with a similar
+    /// name that are not public. A writer of files has named its key, so `--key id --omit _id` needs nothing more.
+    fn paths(&self, schema: &Schema, type_name: &str, column: &str) -> Vec<ColumnPath> {
+        let key = schema.find_type(type_name).filter(|_| self.are_left_out);
+        let key = key.map_or_default(|index| schema.key_names(index));
+        let is_public = |own: &str| self.public.contains(type_name, own) || key.iter().any(|it| it == own);
+        let mut paths = similar_paths(schema, type_name, column);
+        paths.retain(|path| path.column() == column || !is_public(path.column()));
+        paths
+    }
+
+    /// Returns the [`Omitted::paths`] in the schema `next`, and whether each is a new field.
+    fn next_paths(
+        &self,
+        [published, next]: [&Schema; 2],
+        name: &str,
+        column: &str,
+    ) -> Vec<(ColumnPath, bool)> {
+        let known = similar_paths(published, name, column);
+        let paths = self.paths(next, name, column).into_iter().map(|path| {
+            let is_new_field = path.is_field && !known.contains(&path);
+            (path, is_new_field)
+        });
+        paths.collect()
     }
 
     pub(super) fn has_columns(&self) -> bool {
@@ -66,7 +111,7 @@ impl Omitted {
 
     /// Tells whether a version with `schema` could have values of the columns.
     pub(in crate::producer) fn fit_in(&self, schema: &Schema) -> bool {
-        self.columns.iter().any(|(name, column)| !ColumnPath::find(schema, name, column, str::eq).is_empty())
+        self.columns.iter().any(|(name, column)| !self.paths(schema, name, column).is_empty())
     }
 }
 
@@ -81,12 +126,12 @@ impl KnownOmissions {
     ) -> Result<Omitted> {
         let claim = (newest.state.dataset(), epoch);
         if let Some((_, omitted)) = self.0.as_deref().filter(|(known, _)| *known == claim && own.is_none()) {
-            return Ok(omitted.clone());
+            return Ok(omitted.clone().after(newest));
         }
-        let omitted = Omitted::read(own, loader, newest).await?;
+        let omitted = Omitted::listed(own, loader, newest).await?;
         let is_lasting = own.is_none() && !omitted.former.has_fields();
         self.0 = is_lasting.then(|| Box::new((claim, omitted.clone())));
-        Ok(omitted)
+        Ok(omitted.after(newest))
     }
 }
 
@@ -107,7 +152,10 @@ pub(super) fn judge(gate: &Gate, candidate: &Candidate<'_>) -> Vec<Finding> {
 impl Gate {
     /// Refuses a distributed build whose schema can hold an omitted column, because its driver sees no values.
     pub(in crate::producer) fn refuse_omitted_in_schema(&self, schemas: [&Schema; 2]) -> Result<()> {
-        refuse(self.omission_findings(schemas, |index, _| self.stated[index] == Stated::All))
+        refuse(self.omission_findings(schemas, |index, path| {
+            let name = &schemas[1].types()[index].name;
+            self.stated[index] == Stated::All && !path.is_unfilled(schemas[1], name, &self.unfilled[1])
+        }))
     }
 
     /// `is_written` tells whether the cycle has written a value at a path of the type with some index.
@@ -116,15 +164,20 @@ impl Gate {
         [published, next]: [&Schema; 2],
         is_written: impl Fn(usize, &ColumnPath) -> bool,
     ) -> Vec<Finding> {
-        let Omitted { columns, are_left_out, former } = &self.omitted;
+        let Omitted { columns, are_left_out, former, .. } = &self.omitted;
         let mut findings = Vec::new();
         for (index, name) in next.types().iter().map(|record_type| &record_type.name[..]).enumerate() {
             let omitted: Vec<_> = columns.get(name).into_iter().flatten().cloned().collect();
             let known = findings.len();
-            for column in omitted.iter().filter(|_| !are_left_out) {
-                let paths = paths_of([published, next], name, column).into_iter();
-                let written = paths.filter(|(path, is_new_field)| *is_new_field || is_written(index, path));
-                findings.extend(written.map(|(path, _)| written_finding(next, name, column, &path)));
+            for column in &omitted {
+                for (path, is_new_field) in self.omitted.next_paths([published, next], name, column) {
+                    // The schema of files may have a field for a column that they drop.
+                    let is_published = match *are_left_out && path.is_field && path.column() == column {
+                        true => !path.is_unfilled(next, name, &self.unfilled[1]) && is_written(index, &path),
+                        false => is_new_field || is_written(index, &path),
+                    };
+                    findings.extend(is_published.then(|| self.covered(next, name, column, path.column())));
+                }
             }
             if findings.len() == known && !omitted.is_empty() {
                 findings.extend(self.new_beside(&omitted, [published, next], name));
@@ -136,6 +189,22 @@ impl Gate {
             findings.extend(former.filter_map(|column| self.undecided(next, name, column)));
         }
         findings
+    }
+
+    /// Refuses the column `own` of the records, which the omission of `column` covers.
+    fn covered(&self, schema: &Schema, name: &str, column: &str, own: &str) -> Finding {
+        if self.omitted.are_left_out && own != column {
+            let facts =
+                format!("the dataset omits {column}, and a similar name may have the same values: {own}");
+            return self.doubt(name, &facts, option_for(schema, name, own));
+        }
+        Finding::new(format!(
+            "the dataset omits the column {} of {name}, but the records have {}; remove it from the records or \
+             their source, or to end the omission, run `hollowcast publish` once with a file, and this time {}",
+            escaped(column),
+            escaped(own),
+            command_line(&Advice::Include(option_for(schema, name, column)))
+        ))
     }
 
     /// Refuses new columns that nobody has chosen, because one of them may have the values of an `omitted` one.
@@ -168,7 +237,7 @@ impl Gate {
         let (is_new_type, mut moved) = (published.find_type(name).is_none(), BTreeMap::new());
         let omitted = self.omitted.columns.iter().chain(self.omitted.former.iter());
         for (other, column) in omitted.filter(|(other, _)| is_left(other)) {
-            for (path, is_new_field) in paths_of([published, next], name, column) {
+            for (path, is_new_field) in self.omitted.next_paths([published, next], name, column) {
                 if (is_new_field || is_new_type && is_written(&path)) && !included.covers(name, path.column())
                 {
                     moved.insert(path.column().to_owned(), (other, column));
@@ -194,7 +263,7 @@ impl Gate {
 
     /// Refuses a first version that would forget an omission of the dataset that was at its URL. The store may just not be mounted.
     fn undecided(&self, next: &Schema, name: &str, column: &str) -> Option<Finding> {
-        let is_absent = paths_of([&Schema::default(), next], name, column).is_empty();
+        let is_absent = self.omitted.paths(next, name, column).is_empty();
         let is_decided = match &self.caveats.included {
             // Nobody has seen the values of an absent column, so including it decides nothing.
             Some(included) if !is_absent => included.covers(name, column),
@@ -217,7 +286,7 @@ impl Gate {
 pub(in crate::producer) fn refuse_restored(old: &State, omitted: &Omitted) -> Result<()> {
     let (schema, version) = (old.schema(), old.version());
     let restored = omitted.columns.iter().filter(|(name, column)| {
-        let mut paths = ColumnPath::find(schema, name, column, str::eq).into_iter();
+        let mut paths = omitted.paths(schema, name, column).into_iter();
         schema.find_type(name).is_some_and(|index| paths.any(|path| has_values(old, index.0 as usize, &path)))
     });
     let remedy = format!(
@@ -244,26 +313,7 @@ fn values_at(schema: &Schema, index: usize, path: &ColumnPath, row: Row<'_>) -> 
     row.with_whole(|record| path.values(schema, DynamicStruct::new(schema, structure, record)))
 }
 
-/// Returns where the schema `next` can hold an omitted column, and whether each place is a new field.
-///
-/// Each language has its own spelling, so `UnitCost` counts as `unit_cost`, unless the dataset has such a field
-/// already.
-fn paths_of([published, next]: [&Schema; 2], type_name: &str, column: &str) -> Vec<(ColumnPath, bool)> {
-    let find = |schema| ColumnPath::find(schema, type_name, column, |a, b| Spelling::Similar.matches(a, b));
-    let known = find(published);
-    let paths = find(next).into_iter().map(|path| {
-        let is_new_field = path.is_field && !known.contains(&path);
-        (path, is_new_field)
-    });
-    paths.filter(|(path, is_new_field)| *is_new_field || !path.is_field || path.column() == column).collect()
-}
-
-fn written_finding(schema: &Schema, type_name: &str, column: &str, path: &ColumnPath) -> Finding {
-    Finding::new(format!(
-        "the dataset omits the column {} of {type_name}, but the records have {}; remove it from the records or \
-         their source, or to end the omission, run `hollowcast publish` once with a file, and this time {}",
-        escaped(column),
-        escaped(path.column()),
-        command_line(&Advice::Include(option_for(schema, type_name, column)))
-    ))
+/// Each language has its own spelling, so `UnitCost` is similar to `unit_cost`.
+fn similar_paths(schema: &Schema, type_name: &str, column: &str) -> Vec<ColumnPath> {
+    ColumnPath::find(schema, type_name, column, |one, other| Spelling::Similar.matches(one, other))
 }

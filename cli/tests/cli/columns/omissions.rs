@@ -114,6 +114,49 @@ fn neither_another_letter_case_nor_a_repeated_header_publishes_it() {
 }
 
 #[test]
+fn a_first_version_publishes_a_similar_name_only_as_its_key_or_if_it_is_included() {
+    let sandbox = Sandbox::new();
+    let lines = "{'_id':'a','id':1,'unit_cost':3}\n{'_id':'b','id':2,'UnitCost':4}".replace('\'', "\"");
+    let options = ["--type=Item", "--key=id", "--omit=_id", "--omit=unit_cost"];
+    let publish = |more: &[&str]| sandbox.publish("1.jsonl", &lines, &[&options[..], more].concat());
+    publish(&[]).fails(3, &["omits unit_cost", "--omit UnitCost", "--include UnitCost"]);
+    publish(&["--include=UnitCost"]).succeeds();
+    sandbox.publish("2.csv", "_id,id,unit_cost,UnitCost\na,1,3,5\nb,2,3,6\n", &[]).succeeds();
+    sandbox.run("set", &["2", "UnitCost=7"]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1,'UnitCost':5}{'id':2,'UnitCost':7}");
+    sandbox.run("rollback", &["1"]).succeeds();
+}
+
+/// The header of a table finds its field in any spelling, so an omission need not have the name of the field.
+#[test]
+fn no_writer_fills_a_field_that_was_omitted_in_another_spelling() {
+    let all = "id,price,unit_cost\n1,5,3\n";
+    let (sandbox, staging) = (dataset("1.csv", all, &[]), dataset("1.csv", all, &[]));
+    let options = ["--omit=Unit Cost", "--allow-missing"];
+    sandbox.publish("2.csv", "id,price,Unit Cost\n1,5,3\n", &options).succeeds();
+    let advice = ["omits Unit Cost", "--omit unit_cost"];
+    sandbox.publish("3.csv", all, &[]).fails(3, &advice);
+    sandbox.change("--upsert", "3.csv", all, &[]).fails(3, &advice);
+    super::promote(&staging, &sandbox, &[]).fails(3, &advice);
+    sandbox.run("set", &["1", "unit_cost=4"]).fails(3, &["omits the column Unit Cost"]);
+    sandbox.run("rollback", &["1"]).fails(3, &["version 1 has values of Unit Cost"]);
+    sandbox.publish("4.csv", "id,price,Unit Cost\n1,6,3\n", &[]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1,'price':6,'unit_cost':null}");
+}
+
+#[test]
+fn an_omitted_member_that_a_writer_cannot_drop_is_refused() {
+    for kind in ["--column=more=map", "--column=more=json"] {
+        let line = r#"{"id":1,"more":{"cost":3,"size":4}}"#;
+        let staging = dataset("1.jsonl", line, &[kind]);
+        let production = dataset("1.jsonl", line, &[kind, "--omit=more.cost"]);
+        super::promote(&staging, &production, &[]).fails(3, &["omits the column more.cost"]);
+        production.publish("2.jsonl", &line.replace('4', "5"), &[]).succeeds();
+        assert_eq!(records(&production), "{'id':1,'more':{'size':5}}");
+    }
+}
+
+#[test]
 fn the_refusal_of_a_row_does_not_quote_it() {
     let refused = private().publish("2.csv", "id,price,cost\n1,5,3\n2,5,SECRET,x\n3,5,3\n", &[]);
     refused.fails(3, &["2.csv:3", "found 4"]);
@@ -176,7 +219,7 @@ async fn records_that_were_read_without_an_omission_are_refused() {
         .prepare_next(input, Some(producer.state()), &Remembered::default())
         .unwrap();
     let error = records.publish(&mut producer, CycleOptions::default(), &()).await.unwrap_err();
-    assert!(error.to_string().contains("omits column cost of Item"), "{error}");
+    assert!(error.to_string().contains("omits the column cost of Item"), "{error}");
 }
 
 /// Both samples omit `cost`. In `dropped`, the only manifest does not say so, and its version has the values.
@@ -203,6 +246,8 @@ fn the_samples_keep_their_omission() {
             "{published:?}"
         );
         assert!(sandbox.run("get", &["1"]).json()["cost"].is_null());
-        assert_eq!(fs::read(&copy).unwrap(), whole);
+        let [repaired, sample] = [fs::read(&copy).unwrap(), whole]
+            .map(|bytes| serde_json::from_slice::<serde_json::Value>(&bytes).unwrap());
+        assert_eq!([&repaired["dataset"], &repaired["columns"]], [&sample["dataset"], &sample["columns"]]);
     }
 }

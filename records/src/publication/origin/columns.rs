@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet, VecDeque};
 
+use hollowcast::internal::omitted::is_within;
 use hollowcast::internal::schema::extension::within;
 use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::{Schema, StructIndex, Type};
@@ -59,8 +60,7 @@ impl<'s> Matches<'s> {
 
 /// Tells whether `column` is omitted, or within one that is.
 pub(super) fn is_omitted(omitted: &BTreeSet<String>, column: &str) -> bool {
-    let is_within = |rest: &str| rest.is_empty() || rest.starts_with(['.', '[']);
-    omitted.iter().any(|name| column.strip_prefix(name).is_some_and(is_within))
+    omitted.iter().any(|name| is_within(column, name))
 }
 
 /// Returns the name of the stored field that options call `column`; for a group, that of its first field.

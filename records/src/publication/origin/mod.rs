@@ -183,10 +183,6 @@ fn next_schema(
 }
 
 impl Copied {
-    pub(super) fn has_column(&self, type_name: &str, column: &str) -> bool {
-        has_column(self.state.schema(), type_name, column).is_some()
-    }
-
     /// States all records, in parallel.
     pub(super) fn copy(&self, writer: &Writer, progress: &dyn Progress) -> Result<()> {
         progress.stage(Stage { name: "copying records", unit: Unit::Records, total: Some(self.state.len()) });

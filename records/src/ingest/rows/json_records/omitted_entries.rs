@@ -4,6 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use hollowcast::internal::omitted::is_within;
+
 use super::parents::parent_fields;
 use super::walker::{Stop, Walker};
 use crate::ingest::bytes::InputError;
@@ -14,7 +16,7 @@ pub(super) fn omitted_entries(source: &Source, path: &str) -> Result<BTreeSet<St
     let options = &source.table().options;
     let mut names: BTreeSet<_> = source.omitted().map(|(name, _)| name.to_owned()).collect();
     for column in options.names.iter().map(String::as_str).chain(parent_fields(source)).chain(["value"]) {
-        remove_column(&mut names, column);
+        names.retain(|name| !is_within(name, column));
     }
     if names.is_empty() {
         return Ok(names);
@@ -33,7 +35,8 @@ pub(super) fn omitted_entries(source: &Source, path: &str) -> Result<BTreeSet<St
             && let Some(mut record) = scanner.enter()?
         {
             while scanner.next_in(&mut record)? {
-                remove_column(&mut names, &scanner.name_in(&record));
+                let column = scanner.name_in(&record);
+                names.retain(|name| !is_within(name, &column));
                 scanner.pass_value(None)?;
             }
         } else {
@@ -41,11 +44,4 @@ pub(super) fn omitted_entries(source: &Source, path: &str) -> Result<BTreeSet<St
         }
     }
     Ok(names)
-}
-
-/// Removes the name of a column, and the paths of its members.
-fn remove_column(names: &mut BTreeSet<String>, column: &str) {
-    names.retain(|name| {
-        !name.strip_prefix(column).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
-    });
 }
