@@ -13,7 +13,7 @@ fn published(fields: &str, lines: &str, rest: &[&str], sandbox: &Sandbox) {
 
 const FIELDS: &str = r#"currency @1 :Text = "EUR"; sizes @2 :List(Int8) = [1, 2]; box @3 :Box = (cm = 5);
     struct Box { cm @0 :Int8; unit @1 :Text = "m"; }"#;
-const OTHER: &str = r#"{"id":2,"currency":"","sizes":[],"box":{"unit":"km"}}"#;
+const OTHER: &str = r#"{"id":2,"currency":"","sizes":[],"box":{"cm":1,"unit":"km"}}"#;
 
 #[test]
 #[ignore = "needs capnp"]
