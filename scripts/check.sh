@@ -334,14 +334,14 @@ scripts_pass_their_linters() {
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
-    "$python_tool" ruff check --quiet --no-cache scripts integration/{ci,columns,last-release,names,settings} helm integration/corpus examples/languages benches/{growth,hosts,rivals} integration/{age,cluster,files,frameworks,kafka,large-fleet,logins,manual,many-datasets,portable,production,servers} || return
+    "$python_tool" ruff check --quiet --no-cache scripts integration/{ci,columns,last-release,names,settings} helm integration/corpus examples/languages benches/{growth,hosts,rivals} integration/{age,cluster,files,frameworks,kafka,large-fleet,logins,manual,many-datasets,overload,portable,production,servers} || return
     "${mypy[@]}" integration/last-release/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent benches/growth/{.,probes}/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py integration/corpus/objects/python/*.py integration/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/columns/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/names/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent integration/corpus/probes/*.py benches/rivals/models/*.py || return
-    "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/{hosts,rivals,rivals/everyday}/*.py integration/{files,large-fleet,logins,manual,many-datasets,portable,servers/releases}/*.py || return
+    "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/{hosts,rivals,rivals/everyday}/*.py integration/{files,large-fleet,logins,manual,many-datasets,overload,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} integration/kafka/tests/source/protobuf/oracle.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent --ignore-missing-imports --allow-subclassing-any benches/rivals/everyday/python || return
     "${mypy[@]}" --ignore-missing-imports integration/frameworks/*.py || return

@@ -112,6 +112,11 @@ trial_many-datasets() {
     python3 -B integration/many-datasets/many_datasets.py "$program" "${options[@]}"
 }
 
+trial_overload() {
+    choose_program
+    python3 -B integration/overload/overload.py "$program" "${options[@]}"
+}
+
 trial_large-fleet() {
     scripts/servers.sh versitygw nginx
     choose_program

@@ -265,6 +265,31 @@ mod busy {
     use super::*;
 
     #[tokio::test(flavor = "multi_thread")]
+    async fn an_upload_that_stops_gives_its_memory_to_the_next() {
+        let service = Service::start(|configuration, _| {
+            configuration.http.server.max_request_bytes = (30 << 20).try_into().unwrap();
+            configuration.http.server.request_timeout = Duration::from_secs(3600);
+        });
+        let service = service.await;
+        // Only one such body fits into the 32 MiB for all of them.
+        let (body, mut idle) = (format!("[7]{}", " ".repeat(20 << 20)), connect(service.address));
+        let head = format!(
+            "POST /api/movies/Movie HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}",
+            body.len() + 1
+        );
+        write!(idle, "{head}\r\n\r\n{body}").unwrap();
+        let answered = Polling::every_ms(500).until(async || {
+            let (status, head, _) = service.post("/api/movies/Movie", &body).await;
+            assert!(status == 200 || status == 503 && head.contains("retry-after: 5"), "{head}");
+            if status == 200 { Ok(()) } else { Err("the idle client keeps the memory") }
+        });
+        answered.await.unwrap();
+        let mut status = [0; 12];
+        let rest = idle.write_all(b" ").and_then(|()| idle.read_exact(&mut status));
+        assert!(rest.is_err() || status.ends_with(b"503"), "both bodies were in memory");
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
     async fn records_are_read_by_key_in_any_version() {
         let mut service = Service::start(|_, _| {}).await;
         let title = |version| Movie::new(7, version).title;

@@ -310,7 +310,7 @@ mod slow {
     }
 
     #[test]
-    fn web_pages_that_nobody_reads_hold_memory() {
+    fn a_web_page_that_nobody_reads_gives_its_memory_to_the_next() {
         let sandbox = Sandbox::new();
         // HTML takes five bytes for each of these characters, so the page of the record has 36 MB.
         publish(&sandbox, &[json!({"id": 1, "notes": vec!["&".repeat(4_000); 1_800]})], &ITEM);
@@ -320,8 +320,25 @@ mod slow {
         unread.write_all(b"GET /airports/Item/1 HTTP/1.0\r\n\r\n").unwrap();
         unread.read_exact(&mut status).unwrap();
         assert!(status.ends_with(b"200"));
-        assert_eq!(&service.get("/airports/Item/1")[9..12], "503");
         assert_eq!(&service.get("/airports")[9..12], "200");
+        service.answers("/airports/Item/1", "HTTP/1.1 200");
+        let mut rest = Vec::new();
+        let _ = unread.read_to_end(&mut rest);
+        assert!(rest.len() < 36_000_000, "both pages were in memory");
+    }
+
+    #[test]
+    fn filters_that_would_remember_too_many_records_are_refused() {
+        let sandbox = Sandbox::new();
+        let rows: String = (0..45_000).map(|id| format!("{id},{}\n", id / 2)).collect();
+        let options = [&ITEM[..], &["--reference=Item.up=Item"]].concat();
+        sandbox.publish("items.csv", &format!("id,up\n{rows}"), &options).succeeds();
+        let service = serve(&sandbox, "references", &[]);
+        awaits(&service, 1);
+        // Each filter takes a byte for each record at each of its eight steps.
+        let filters = |count| format!("q=id=256{}", "+up.up.up.up.up.up.up.up.id>0".repeat(count));
+        assert_eq!(ids(&page(&service, &filters(50), &Value::Null)), [256]);
+        assert_refused(&page(&service, &filters(99), &Value::Null), 400, "use fewer such filters");
     }
 
     #[test]

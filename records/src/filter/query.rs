@@ -47,7 +47,8 @@ pub struct Query<'s> {
     /// Only matches after this position are kept. All records are after the empty one.
     after: Vec<u8>,
     limit: usize,
-    deadline: Option<Instant>,
+    /// Tells whether a scan has to end.
+    is_over: Option<Box<dyn Fn() -> bool + Send + Sync + 's>>,
 }
 
 /// The answer to a [`Query`].
@@ -103,7 +104,7 @@ impl<'s> Query<'s> {
             sort: Sort::by_key(schema, record),
             after: Vec::new(),
             limit: usize::MAX,
-            deadline: None,
+            is_over: None,
         };
         for condition in conditions {
             query.require(Comparison::following(state, record, condition)?);
@@ -168,7 +169,7 @@ impl<'s> Query<'s> {
 
     /// Ends a scan at this time. Each scan reads at least one part of the table.
     pub fn until(self, deadline: Instant) -> Self {
-        Self { deadline: Some(deadline), ..self }
+        self.stop_if(move || Instant::now() >= deadline)
     }
 
     /// Finds the matches, by key or by an index if that saves a scan.
@@ -248,8 +249,8 @@ impl<'s> Query<'s> {
         let mut parts = parts.skip(range.start).peekable();
         let (mut matches, mut done) = (M::default(), 0);
         while done < range.len() && parts.peek().is_some() {
-            let size = match self.deadline {
-                Some(deadline) if done > 0 && Instant::now() >= deadline => break,
+            let size = match &self.is_over {
+                Some(is_over) if done > 0 && is_over() => break,
                 // Rounds begin small, because the cost of a record is not known.
                 Some(_) => done.clamp(1, PARTS_PER_THREAD * rayon::current_num_threads()),
                 None => usize::MAX,
@@ -384,6 +385,11 @@ impl<'s> Query<'s> {
     pub fn and_record(mut self, test: impl Fn(Row<'s>, StructReader<'_>) -> bool + Send + Sync + 's) -> Self {
         self.tests.push(Box::new(test));
         self
+    }
+
+    /// As [`Query::until`], for any reason to end a scan.
+    pub fn stop_if(self, is_over: impl Fn() -> bool + Send + Sync + 's) -> Self {
+        Self { is_over: Some(Box::new(is_over)), ..self }
     }
 
     /// As [`Query::find`], but on the calling thread and without any pool. Returns `None` unless the key or an

@@ -1,8 +1,8 @@
 //! Limits the number of connections, and tells their clients of the end of the server.
 
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use axum::http::header::CONNECTION;
 use axum::http::{HeaderValue, Version};
@@ -13,11 +13,11 @@ use tokio::task::{AbortHandle, Id, JoinSet};
 pub(super) struct Connections {
     limit: usize,
     tasks: JoinSet<()>,
-    open: HashMap<Id, (Arc<Activity>, AbortHandle)>,
+    open: HashMap<Id, Arc<Connection>>,
     shared: Arc<Shared>,
 }
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Shared {
     /// The number of connections so far, which serves as a clock.
     clock: AtomicU64,
@@ -25,10 +25,17 @@ struct Shared {
     is_draining: AtomicBool,
 }
 
-/// The time of the last request of a connection, or else of its beginning.
-pub(super) struct Activity {
+/// An open connection.
+#[derive(Debug)]
+pub struct Connection {
     shared: Arc<Shared>,
+    /// The time of its last request, or else of its beginning.
     last: AtomicU64,
+    task: OnceLock<AbortHandle>,
+}
+
+tokio::task_local! {
+    static CURRENT: Arc<Connection>;
 }
 
 impl Connections {
@@ -49,16 +56,17 @@ impl Connections {
         self.shared.is_draining.load(Ordering::Relaxed)
     }
 
-    /// Runs a new connection, which must renew its activity with each request.
-    pub(super) fn spawn<F: Future + Send + 'static>(&mut self, connection: impl FnOnce(Arc<Activity>) -> F) {
+    /// Runs a new connection, which must be renewed with each request.
+    pub(super) fn spawn<F: Future + Send + 'static>(&mut self, serve: impl FnOnce(Arc<Connection>) -> F) {
         if self.count() >= self.limit {
             self.close_most_idle();
         }
         let last = AtomicU64::new(self.shared.clock.fetch_add(1, Ordering::Relaxed));
-        let activity = Arc::new(Activity { shared: Arc::clone(&self.shared), last });
-        let connection = connection(Arc::clone(&activity));
-        let task = self.tasks.spawn(async { drop(connection.await) });
-        self.open.insert(task.id(), (activity, task));
+        let connection =
+            Arc::new(Connection { shared: Arc::clone(&self.shared), last, task: OnceLock::new() });
+        let served = CURRENT.scope(Arc::clone(&connection), serve(Arc::clone(&connection)));
+        let task = connection.task.get_or_init(|| self.tasks.spawn(async { drop(served.await) })).id();
+        self.open.insert(task, connection);
     }
 
     /// Waits until a connection has ended. Returns `None` if there is none.
@@ -69,15 +77,25 @@ impl Connections {
     }
 
     fn close_most_idle(&mut self) {
-        let most_idle = self.open.values().min_by_key(|(activity, _)| activity.last.load(Ordering::Relaxed));
-        let id = most_idle.map(|(_, task)| task.id());
-        if let Some((_, task)) = id.and_then(|id| self.open.remove(&id)) {
-            task.abort();
+        let most_idle = self.open.iter().min_by_key(|(_, open)| open.last.load(Ordering::Relaxed));
+        if let Some(connection) = most_idle.map(|(id, _)| *id).and_then(|id| self.open.remove(&id)) {
+            connection.close();
         }
     }
 }
 
-impl Activity {
+impl Connection {
+    /// Returns the connection whose request the current task answers.
+    #[must_use]
+    pub fn current() -> Option<Arc<Self>> {
+        CURRENT.try_with(Arc::clone).ok()
+    }
+
+    /// Closes the connection, and drops its request and what is left of its answer.
+    pub fn close(&self) {
+        self.task.wait().abort();
+    }
+
     pub(super) fn renew(&self) {
         self.last.store(self.shared.clock.load(Ordering::Relaxed), Ordering::Relaxed);
     }

@@ -4,6 +4,7 @@ mod connections;
 mod operations;
 mod server;
 
+pub use connections::Connection;
 pub use operations::{MonitoringConfiguration, monitor, operations};
 pub use server::{Handshake, Transport};
 pub use server::{Server, Shortcut};

@@ -150,20 +150,20 @@ impl Server {
                 () = shutdown.cancelled(), if !connections.is_draining() => connections.drain(),
                 () = &mut listening => break,
                 Some(()) = connections.ended() => {}
-                (stream, peer) = Listener::accept(&mut self.listener) => connections.spawn(|activity| {
+                (stream, peer) = Listener::accept(&mut self.listener) => connections.spawn(|connection| {
                     prepare(&stream);
                     let (shortcut, router) = (Arc::clone(&shortcut), TowerToHyperService::new(router.clone()));
                     let service = service_fn(move |mut request: Request<Incoming>| {
-                        activity.renew();
+                        connection.renew();
                         if tells_peers {
                             request.extensions_mut().insert(ConnectInfo(peer));
                         }
                         let version = request.version();
                         if let Some(answer) = shortcut(&request) {
-                            return Either::Left(ready(Ok(activity.complete(answer, version))));
+                            return Either::Left(ready(Ok(connection.complete(answer, version))));
                         }
-                        let activity = Arc::clone(&activity);
-                        Either::Right(router.call(request).map_ok(move |answer| activity.complete(answer, version)))
+                        let connection = Arc::clone(&connection);
+                        Either::Right(router.call(request).map_ok(move |answer| connection.complete(answer, version)))
                     });
                     let Some(handshake) = &self.handshake else {
                         return Either::Left(graceful.watch(builder.serve_connection(TokioIo::new(stream), service)));

@@ -3,17 +3,15 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
-use axum::body::Bytes;
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Path, Query, limit};
-use super::records::json;
 use super::revision::numbered;
 use crate::read::answers::{DatasetStatus, Difference, Event, Readers, SchemaAnswer, Timeline};
-use crate::read::{HeldPart, LargeAnswer, VersionParameter, Visible};
+use crate::read::{HeldPart, VersionParameter, Visible};
 
 /// The number of events in the list of datasets.
 const RECENT_EVENTS: usize = 20;
@@ -193,7 +191,5 @@ pub(super) async fn difference(
     let dataset = datasets.find(&dataset)?;
     let limit = limit(changes.limit)?;
     let (from, to) = (dataset.resolve(from).await?, dataset.resolve(to).await?);
-    let difference =
-        dataset.with_history()?.difference(from, to, limit, changes.type_name.as_deref()).await?;
-    Ok(json(Bytes::from_owner(LargeAnswer::json(&difference)?)))
+    Ok(Json(dataset.with_history()?.difference(from, to, limit, changes.type_name.as_deref()).await?))
 }

@@ -1,14 +1,17 @@
 //! Parameters of requests, whose errors are JSON.
 
-use axum::body::Bytes;
+use std::time::Instant;
+
+use axum::RequestExt;
 use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::http::StatusCode;
+use futures::TryStreamExt;
+use http_body_util::LengthLimitError;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use utoipa::IntoParams;
 
 use super::error::ApiError;
-use crate::read::VersionParameter;
+use crate::read::{Charge, VersionParameter};
 
 /// The parameters in the path.
 #[derive(FromRequestParts)]
@@ -20,16 +23,38 @@ pub(super) struct Path<T>(pub(super) T);
 #[from_request(via(axum::extract::Query), rejection(ApiError))]
 pub(super) struct Query<T>(pub(super) T);
 
-/// A body in JSON, whatever the header `Content-Type` says: `curl -d` announces a form.
-pub(super) struct Json<T>(pub(super) T);
+/// The body of a request, whatever the header `Content-Type` says: `curl -d` announces a form.
+pub(super) struct Upload {
+    pub(super) bytes: Vec<u8>,
+    memory: Charge,
+}
 
-impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Json<T> {
+impl<S: Sync> FromRequest<S> for Upload {
     type Rejection = ApiError;
 
-    async fn from_request(request: Request, state: &S) -> Result<Self, ApiError> {
-        let body = Bytes::from_request(request, state).await?;
-        let axum::Json(value) = axum::Json::from_bytes(&body)?;
-        Ok(Self(value))
+    async fn from_request(request: Request, _: &S) -> Result<Self, ApiError> {
+        let (mut pieces, begun) = (request.into_limited_body().into_data_stream(), Instant::now());
+        let mut upload = Ok(Self { bytes: Vec::new(), memory: Charge::for_body() });
+        // A body that is refused is still read to its end, or else many clients would not see the answer.
+        while let Some(piece) = pieces.try_next().await.map_err(unreadable)? {
+            upload = upload.and_then(|mut upload| {
+                upload.memory.add(piece.len())?;
+                upload.memory.wait_for_client(Some(begun));
+                upload.bytes.extend_from_slice(&piece);
+                Ok(upload)
+            });
+        }
+        upload.inspect(|upload| upload.memory.wait_for_client(None))
+    }
+}
+
+fn unreadable(error: axum::Error) -> ApiError {
+    match error.into_inner() {
+        error if error.is::<LengthLimitError>() => ApiError::new(
+            StatusCode::PAYLOAD_TOO_LARGE,
+            "the body is larger than `http.max_request_bytes`: ask for fewer records at a time",
+        ),
+        error => ApiError::new(StatusCode::BAD_REQUEST, format!("the body cannot be read: {error}")),
     }
 }
 

@@ -16,6 +16,7 @@ use axum::Router;
 use axum::extract::FromRef;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
+use axum::middleware::from_fn;
 use axum::routing::get;
 use tokio_util::sync::CancellationToken;
 use utoipa::OpenApi;
@@ -27,7 +28,7 @@ pub(crate) use shortcut::LOOKUP;
 pub(crate) use shortcut::shortcut;
 
 use crate::http::{ErrorAnswer, compression};
-use crate::read::{Datasets, Guarded};
+use crate::read::{Datasets, Guarded, charge_answers};
 
 /// The general part of the description.
 #[derive(OpenApi)]
@@ -70,6 +71,7 @@ fn routes() -> OpenApiRouter<Api> {
         .routes(routes!(datasets::difference))
         .routes(routes!(records::search, records::batch))
         .routes(routes!(records::history))
+        .layer(from_fn(charge_answers::<error::ApiError>))
         .layer(compression());
     direct.merge(compressed).fallback(async || {
         ErrorAnswer::response(StatusCode::NOT_FOUND, "no such address: /api/openapi.json describes all")

@@ -1,9 +1,9 @@
 //! Records by key, and searches.
 
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::body::{Body, Bytes};
+use axum::Json;
+use axum::body::Body;
 use axum::http::header::{CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
@@ -12,11 +12,10 @@ use utoipa::IntoParams;
 
 use super::batch_answer::print_batch;
 use super::error::{ApiError, Errors, ForeignKeyAnswer};
-use super::extract::{AtVersion, Json, Path, Query, limit};
-use super::key_list::KeyList;
+use super::extract::{AtVersion, Path, Query, Upload, limit};
 use super::revision::{KnownVersions, numbered, tagged};
 use crate::read::answers::{RecordHistory, RecordPage};
-use crate::read::{Charge, LargeAnswer, ReadError, RecordQuery, VersionParameter, View, Visible};
+use crate::read::{ReadError, RecordQuery, VersionParameter, View, Visible, charged};
 
 /// The longest time of a search. It ends with the records found so far.
 const SEARCH_TIME: Duration = Duration::from_secs(2);
@@ -84,7 +83,7 @@ pub(super) async fn record(
         let error = format!("version {} of {dataset} has no {type_name} with the key {key}", view.version());
         return Ok(numbered(&view, ApiError::new(StatusCode::NOT_FOUND, error)));
     }
-    Ok(tagged(&view, json(text)))
+    Ok(charged(tagged(&view, json(text)), 0)?)
 }
 
 /// Selects records of a type.
@@ -151,21 +150,8 @@ pub(super) async fn search(
     let Search { q, containing, sort, select, after, .. } = search;
     let query = RecordQuery { q, containing, sort, select, after, limit, deadline };
     let page = view.records(&type_name, query).await?;
-    let text = serde_json::to_vec(&page).expect("a page has only valid JSON");
-    let answer = json(Bytes::from_owner(PrintedPage { text, _memory: page.memory }));
+    let answer = json(serde_json::to_vec(&page).expect("a page has only valid JSON"));
     Ok(if page.is_repeatable { tagged(&view, answer) } else { numbered(&view, answer) })
-}
-
-/// A page that keeps its share of the memory until it has been sent.
-struct PrintedPage {
-    text: Vec<u8>,
-    _memory: Arc<Charge>,
-}
-
-impl AsRef<[u8]> for PrintedPage {
-    fn as_ref(&self) -> &[u8] {
-        &self.text
-    }
 }
 
 /// Records by a list of keys
@@ -186,7 +172,7 @@ pub(super) async fn batch(
     datasets: Visible,
     Path(TypePlace { dataset, type_name }): Path<TypePlace>,
     Query(at): Query<AtVersion>,
-    Json(keys): Json<KeyList>,
+    keys: Upload,
 ) -> Result<Response, ApiError> {
     let view = view(&datasets, &dataset, at.version, at.at_least.as_deref()).await?;
     let text = print_batch(view.clone(), type_name, keys).await?;
@@ -206,7 +192,7 @@ pub(super) async fn history(
 ) -> Result<impl IntoResponse, ApiError> {
     let deadline = Instant::now() + HISTORY_TIME;
     let history = datasets.find(&dataset)?.with_history()?.history(&type_name, &key, deadline).await?;
-    Ok(json(Bytes::from_owner(LargeAnswer::json(&history)?)))
+    Ok(Json(history))
 }
 
 /// Returns a version of a dataset, the current one without waiting.

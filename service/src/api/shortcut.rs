@@ -8,7 +8,7 @@ use axum::http::{Method, StatusCode};
 use super::records::json;
 use super::revision::tagged;
 use crate::http::{Guard, Shortcut};
-use crate::read::{Datasets, Guarded};
+use crate::read::{Datasets, Guarded, charged};
 
 /// The route that the shortcut answers.
 pub(crate) const LOOKUP: &str = "/api/{dataset}/{type}/{key}";
@@ -38,7 +38,7 @@ pub(crate) fn shortcut(datasets: Datasets, guard: &Guard) -> Shortcut {
         // Most records fit without a second allocation.
         let mut text = Vec::with_capacity(1024);
         let is_found = view.print_record(type_name, key, &mut text).ok()?;
-        let mut answer = is_found.then(|| tagged(&view, json(text)))?;
+        let mut answer = charged(is_found.then(|| tagged(&view, json(text)))?, 0).ok()?;
         token.keep_private(answer.headers_mut());
         counter.count(begun);
         Some(answer)

@@ -124,7 +124,7 @@ impl Comparison<'_> {
     }
 
     fn sections(&self, changes: &TypeDifference) -> Html {
-        let Difference { from, to, ref types } = *self.difference;
+        let Difference { from, to, ref types, .. } = *self.difference;
         let ChangeCounts { added, removed, changed } = changes.counts;
         let sections = [
             (ChangeKind::Changed, "Changed", changed, &changes.changed),

@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use axum::body::Bytes;
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::Response;
@@ -10,7 +9,7 @@ use axum::response::Response;
 use super::failure::Failure;
 use super::visit::Visit;
 use crate::api::numbered;
-use crate::read::{ReadError, RecordQuery, View, blocking};
+use crate::read::{ReadError, RecordQuery, View};
 
 /// The time of a search. It cannot end early, so it gets overtime, and must still end within the time of a request.
 const PATIENCE: Duration = Duration::from_secs(4);
@@ -20,9 +19,7 @@ pub(super) async fn csv(visit: &Visit, view: &View) -> Result<Response, Failure>
     let query = RecordQuery::new(parameters.q.trim(), 0, Instant::now() + PATIENCE);
     let query =
         RecordQuery { sort: parameters.sort.clone(), containing: parameters.containing.clone(), ..query };
-    let (source, type_name) = (view.clone(), names.type_name.clone());
-    let built = blocking(move || source.csv(&type_name, &query));
-    let download = built.await.map_err(|error| match error {
+    let download = view.csv(&names.type_name, query).await.map_err(|error| match error {
         ReadError::Invalid(reason) => Failure::plain(
             StatusCode::BAD_REQUEST,
             "Download unavailable",
@@ -36,5 +33,5 @@ pub(super) async fn csv(visit: &Visit, view: &View) -> Result<Response, Failure>
         (CONTENT_TYPE, "text/csv; charset=utf-8".to_owned()),
         (CONTENT_DISPOSITION, format!("attachment; filename=\"{name}.csv\"")),
     ];
-    Ok(numbered(view, (headers, Bytes::from_owner(download))))
+    Ok(numbered(view, (headers, download)))
 }

@@ -77,11 +77,6 @@ impl Failure {
         Self { status, retry_after: None, page: frame.around(content) }
     }
 
-    /// A finished page for which the budget of answers has no room.
-    pub(super) fn unsent(error: &ReadError) -> Self {
-        Self { retry_after: error.retry_after(), ..Self::plain(error.status(), NO_MEMORY, html! { (error) }) }
-    }
-
     fn told(subject: &Subject, error: &ReadError, told: Told) -> Self {
         let page = subject.render(Page {
             tab: Tab::None,
@@ -94,6 +89,13 @@ impl Failure {
             json: None,
         });
         Self { status: error.status(), retry_after: error.retry_after(), page }
+    }
+}
+
+/// For a finished page that the budget of answers has no room for.
+impl From<ReadError> for Failure {
+    fn from(error: ReadError) -> Self {
+        Self { retry_after: error.retry_after(), ..Self::plain(error.status(), NO_MEMORY, html! { (error) }) }
     }
 }
 

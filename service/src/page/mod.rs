@@ -47,13 +47,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::Router;
-use axum::body::{Bytes, to_bytes};
 use axum::extract::Query;
-use axum::http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
-};
+use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode, Uri};
-use axum::middleware::map_response;
+use axum::middleware::{from_fn, map_response};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use maud::{Html, html};
@@ -65,7 +62,7 @@ use self::visit::{Format, Parameters, Visit};
 use self::words::Clock;
 use crate::api::numbered;
 use crate::read::answers::{RecordHistory, RecordPage};
-use crate::read::{Datasets, Guarded, LargeAnswer, ReadError, RecordQuery, View, Visible};
+use crate::read::{Charge, Datasets, Guarded, ReadError, RecordQuery, View, Visible, charge_answers};
 
 /// Only files of this server, and nothing inline.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; img-src data:; connect-src 'self'; \
@@ -94,20 +91,9 @@ pub fn router(datasets: Datasets) -> Router {
         .route("/{dataset}/{type}/{key}", get(record))
         .fallback(elsewhere)
         .with_state(Guarded::new(datasets))
-        .layer(map_response(charge))
+        .layer(from_fn(charge_answers::<Failure>))
         .merge(assets::router())
         .layer(map_response(protect))
-}
-
-/// Counts a page against the budget of answers until it has been sent. A download has counted itself.
-async fn charge(response: Response) -> Result<Response, Failure> {
-    if response.headers().get(CONTENT_TYPE).is_none_or(|kind| !kind.as_bytes().starts_with(b"text/html")) {
-        return Ok(response);
-    }
-    let ((head, body), mut page) = (response.into_parts(), LargeAnswer::new());
-    page.text = to_bytes(body, usize::MAX).await.expect("a page is in memory").into();
-    page.charge().map_err(|error| Failure::unsent(&error))?;
-    Ok(Response::from_parts(head, Bytes::from_owner(page).into()))
 }
 
 async fn protect(mut response: Response) -> Response {
@@ -259,7 +245,11 @@ async fn records(mut visit: Visit) -> Result<Response, Failure> {
         containing: parameters.containing.clone(),
         ..RecordQuery::new(parameters.q.trim(), records::LIMIT, Instant::now() + PATIENCE)
     };
-    let found = view.records(&names.type_name, query.clone()).await;
+    let found = match view.records(&names.type_name, query.clone()).await {
+        Ok(found) => Ok(found),
+        Err(ReadError::Filter(mistake)) => Err(mistake),
+        Err(error) => return Err(visit.failure(&error)),
+    };
     let examples_of = |page: &RecordPage| Some(examples::filters(page.records.first()?, &page.key));
     let mut examples = found.as_ref().ok().and_then(examples_of);
     if examples.is_none() {
@@ -279,23 +269,22 @@ async fn records(mut visit: Visit) -> Result<Response, Failure> {
             Err(_) => html! {},
         },
     };
-    match found {
-        Ok(found) => Ok(numbered(&view, search.page(&found))),
-        Err(ReadError::Filter(error)) => Err(Failure::mistake(search.mistake(&error))),
-        Err(error) => Err(visit.failure(&error)),
-    }
+    let found = found.map_err(|mistake| Failure::mistake(search.mistake(&mistake)))?;
+    Ok(numbered(&view, search.page(&found)))
 }
 
 async fn record(mut visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
     let Visit { subject, parameters, names, .. } = &visit;
     let content = view.record(&names.type_name, &names.key).map_err(|error| visit.failure(&error))?;
+    let _memory = Charge::indivisible(content.as_ref().map_or(0, |content| content.get().len()))?;
+    let unread = || RecordHistory { oldest: view.version(), ..RecordHistory::default() };
     let patience = if parameters.history.is_some() { LONG_PATIENCE } else { PATIENCE };
     let history = match (subject.has_history_of(&names.type_name), content.is_some()) {
         (true, _) => {
             visit.with_history()?.history(&names.type_name, &names.key, Instant::now() + patience).await
         }
-        (false, true) => Ok(RecordHistory { changes: Vec::new(), oldest: view.version(), is_complete: true }),
+        (false, true) => Ok(RecordHistory { is_complete: true, ..unread() }),
         // A record that was removed must look like one that never existed.
         (false, false) => {
             Err(ReadError::UnknownKey { type_name: names.type_name.clone(), key: names.key.clone() })
@@ -307,9 +296,7 @@ async fn record(mut visit: Visit) -> Result<Response, Failure> {
             return Err(Failure::unknown_key(subject, &names.type_name, &names.key, &near));
         }
         // The values are in memory, whatever the store answers.
-        Err(error) if content.is_some() => {
-            (RecordHistory { changes: Vec::new(), oldest: view.version(), is_complete: false }, Some(error))
-        }
+        Err(error) if content.is_some() => (unread(), Some(error)),
         history => (history.map_err(|error| visit.failure(&error))?, None),
     };
     let links = view.links(&names.type_name, &names.key).map_err(|error| visit.failure(&error))?;

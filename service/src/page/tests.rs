@@ -1,6 +1,7 @@
 //! Views of made-up answers that are hard to cause with real datasets.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use hollowcast_records::Field;
 use hollowcast_runtime::status::Diagnosis;
@@ -187,7 +188,7 @@ fn a_single_changed_field_is_named() {
         removed: Vec::new(),
         next: None,
     };
-    let difference = Difference { from: 13, to: 14, types: vec![airports] };
+    let difference = Difference { from: 13, to: 14, types: vec![airports], _memory: Arc::default() };
     let timeline = timeline_with_undo();
     let (subject, excerpt) =
         (&subject(timeline.dataset.clone()), &difference::excerpt(&Parameters::default()));
@@ -218,7 +219,7 @@ fn hostile_records_stay_text() {
         change(15, Change::Changed { fields: vec![field] }),
         change(14, Change::Added { record: record.clone() }),
     ];
-    let history = RecordHistory { changes, oldest: 1, is_complete: true };
+    let history = RecordHistory { changes, oldest: 1, is_complete: true, _memory: Arc::default() };
     let hostile = || HOSTILE.to_owned();
     let links = Links {
         targets: vec![Targets {

@@ -6,12 +6,15 @@ mod fleet;
 mod schema;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use hollowcast_records::Field;
 use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
+
+use super::Charge;
 
 pub(crate) use fleet::{Reader, Readers};
 pub use fleet::{Rollout, RolloutState};
@@ -299,11 +302,11 @@ pub struct RecordPage {
     pub(crate) is_repeatable: bool,
     /// The memory for the records and for one copy of them.
     #[serde(skip)]
-    pub(crate) memory: std::sync::Arc<super::Charge>,
+    pub(crate) _memory: Arc<Charge>,
 }
 
 /// A record and its past.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct RecordHistory {
     /// Changes, newest first.
     pub changes: Vec<RecordChange>,
@@ -311,6 +314,9 @@ pub struct RecordHistory {
     pub oldest: u64,
     /// Whether all versions back to `oldest` were searched. Otherwise time or memory ran out, and older changes are missing.
     pub is_complete: bool,
+    /// The memory for the changes and for one copy of them.
+    #[serde(skip)]
+    pub(crate) _memory: Arc<Charge>,
 }
 
 /// A change of one record.
@@ -367,6 +373,9 @@ pub struct Difference {
     pub to: u64,
     /// The types of both versions.
     pub types: Vec<TypeDifference>,
+    /// The memory for the changes and for one copy of them.
+    #[serde(skip)]
+    pub(crate) _memory: Arc<Charge>,
 }
 
 /// The difference of a record type between two versions.

@@ -1,170 +1,146 @@
-//! The memory that the requests of a process share, so that no number of them can exhaust it.
+//! The memory for bodies of requests and for answers, which no number of clients can exceed.
+//!
+//! A client decides how long its body or answer holds this memory, so nothing waits for it. When it runs out, slow
+//! clients lose their connections, and if that is not enough, the request is refused.
 
-use std::io;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
-use serde::Serialize;
+use hollowcast_runtime::http::Connection;
 
 use super::ReadError;
 
-/// The memory for pages, batches, comparisons, histories and downloads, from when they are printed until they have
-/// been sent.
-pub(super) static ANSWERS: Budget = Budget::new(64 << 20);
-/// The memory with which searches and comparisons find their records. A client that does not read its answer holds
-/// none of it, so requests can wait for it.
-pub(super) static WORK: Budget = Budget::new(32 << 20);
+/// The memory for answers, from when they are printed until they have been sent.
+static ANSWERS: Budget = Budget::new(64 << 20);
+/// The memory for bodies of requests. If they shared that of answers, they could leave no room for their own.
+static BODIES: Budget = Budget::new(32 << 20);
 
-/// The bytes of a charge that are not counted, so that small requests are never refused because of large ones.
-const FREE_BYTES: usize = 64 << 10;
+/// Memory is counted in steps of this size. The first is free, so small requests take no lock and are never refused.
+pub(super) const STEP_BYTES: usize = 64 << 10;
+/// A client is slow if it has kept a charge waiting for this time.
+const PATIENCE: Duration = Duration::from_secs(2);
 
 /// An amount of memory that requests share.
 #[derive(Debug)]
-pub(super) struct Budget {
-    pub(super) limit: usize,
-    used: Mutex<usize>,
-    released: Condvar,
+struct Budget {
+    limit: usize,
+    shares: Mutex<BTreeMap<u64, Share>>,
+}
+
+/// What a budget knows about a charge.
+#[derive(Debug, Default)]
+struct Share {
+    bytes: usize,
+    /// The client that the charge waits for, and since when.
+    awaited: Option<(Arc<Connection>, Instant)>,
+}
+
+/// The memory that a request holds until it drops this. By default, it is for an answer.
+#[derive(Debug)]
+pub(crate) struct Charge {
+    budget: &'static Budget,
+    id: u64,
+    bytes: usize,
 }
 
 impl Budget {
     const fn new(limit: usize) -> Self {
-        Self { limit, used: Mutex::new(0), released: Condvar::new() }
+        Self { limit, shares: Mutex::new(BTreeMap::new()) }
     }
 
-    /// Returns a charge of no bytes.
-    pub(super) fn charge(&'static self) -> Charge {
-        Charge { budget: self, bytes: 0 }
+    fn charge(&'static self) -> Charge {
+        static IDS: AtomicU64 = AtomicU64::new(0);
+        Charge { budget: self, id: IDS.fetch_add(1, Ordering::Relaxed), bytes: 0 }
     }
 
-    /// Takes `bytes`, or the whole budget if that is less. Blocks the thread until they are free.
-    pub(super) fn wait_for(&'static self, bytes: usize, deadline: Instant) -> Result<Charge, ReadError> {
-        let (bytes, time) = (bytes.min(self.limit), deadline.saturating_duration_since(Instant::now()));
-        let is_short = |used: &mut usize| *used + counted(bytes) > self.limit;
-        let waited = self.released.wait_timeout_while(self.used(), time, is_short);
-        let (mut used, _) = waited.unwrap_or_else(PoisonError::into_inner);
-        if is_short(&mut used) {
-            return Err(ReadError::NoMemory);
-        }
-        *used += counted(bytes);
-        Ok(Charge { budget: self, bytes })
-    }
-
-    fn used(&self) -> MutexGuard<'_, usize> {
-        self.used.lock().unwrap_or_else(PoisonError::into_inner)
+    fn shares(&self) -> MutexGuard<'_, BTreeMap<u64, Share>> {
+        self.shares.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-fn counted(bytes: usize) -> usize {
-    bytes.saturating_sub(FREE_BYTES)
-}
-
-/// The share of a budget that a request holds until it drops this.
-#[derive(Debug)]
-pub(crate) struct Charge {
-    budget: &'static Budget,
-    bytes: usize,
+impl Default for Charge {
+    fn default() -> Self {
+        ANSWERS.charge()
+    }
 }
 
 impl Charge {
+    pub(crate) fn for_body() -> Self {
+        BODIES.charge()
+    }
+
+    /// Counts an answer that cannot be made smaller, such as one record. It fits at least if it is alone.
+    pub(crate) fn indivisible(bytes: usize) -> Result<Self, ReadError> {
+        let mut charge = Self::default();
+        charge.add(bytes.min(ANSWERS.limit)).map(|()| charge)
+    }
+
     /// Takes more bytes, or none after an error.
-    pub(super) fn add(&mut self, bytes: usize) -> Result<(), ReadError> {
+    pub(crate) fn add(&mut self, bytes: usize) -> Result<(), ReadError> {
         let (limit, total) = (self.budget.limit, self.bytes + bytes);
-        if counted(total) > limit {
+        if total > limit {
             return Err(ReadError::TooLarge { mebibytes: limit >> 20 });
         }
         let new = counted(total) - counted(self.bytes);
         if new > 0 {
-            let mut used = self.budget.used();
-            if *used + new > limit {
-                return Err(ReadError::NoMemory);
+            // Requests of an ordinary size have a reserve that large ones cannot take.
+            let room = if total <= limit / 64 { limit + limit / 8 } else { limit };
+            let mut shares = self.budget.shares();
+            while shares.values().map(|share| share.bytes).sum::<usize>() + new > room {
+                let slow = shares.iter().filter_map(|(id, share)| {
+                    let (client, since) = share.awaited.as_ref().filter(|_| *id != self.id)?;
+                    (since.elapsed() > PATIENCE).then_some((share.bytes, *id, client))
+                });
+                let (_, id, client) = slow.max_by_key(|(bytes, ..)| *bytes).ok_or(ReadError::NoMemory)?;
+                client.close();
+                shares.remove(&id);
             }
-            *used += new;
+            shares.entry(self.id).or_default().bytes = counted(total);
         }
         self.bytes = total;
         Ok(())
+    }
+
+    /// Notes since when only the client of the current connection keeps this memory in use; `None` if it does not.
+    pub(crate) fn wait_for_client(&self, since: Option<Instant>) {
+        if counted(self.bytes) > 0
+            && let Some(share) = self.budget.shares().get_mut(&self.id)
+        {
+            share.awaited = Connection::current().zip(since);
+        }
     }
 }
 
 impl Drop for Charge {
     fn drop(&mut self) {
         if counted(self.bytes) > 0 {
-            *self.budget.used() -= counted(self.bytes);
-            self.budget.released.notify_all();
+            self.budget.shares().remove(&self.id);
         }
     }
 }
 
-/// An answer that counts against the budget until it has been sent.
-pub(crate) struct LargeAnswer {
-    pub(crate) text: Vec<u8>,
-    charge: Charge,
-}
-
-impl LargeAnswer {
-    pub(crate) fn new() -> Self {
-        Self { text: Vec::new(), charge: ANSWERS.charge() }
-    }
-
-    /// Prints a value as JSON, and stops as soon as the budget is used up.
-    pub(crate) fn json(value: &impl Serialize) -> Result<Self, ReadError> {
-        let mut answer = Self::new();
-        let printed = serde_json::to_writer(&mut answer, value);
-        printed.map_err(|error| io::Error::from(error).downcast::<ReadError>().expect("answers are JSON"))?;
-        Ok(answer)
-    }
-
-    /// Counts the text that was appended since the last call.
-    pub(crate) fn charge(&mut self) -> Result<(), ReadError> {
-        self.charge.add(self.text.len().saturating_sub(self.charge.bytes))
-    }
-}
-
-impl io::Write for LargeAnswer {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.charge.add(bytes.len()).map_err(io::Error::other)?;
-        self.text.extend_from_slice(bytes);
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-}
-
-impl AsRef<[u8]> for LargeAnswer {
-    fn as_ref(&self) -> &[u8] {
-        &self.text
-    }
+fn counted(bytes: usize) -> usize {
+    bytes.saturating_sub(1) / STEP_BYTES * STEP_BYTES
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::waiting::PATIENCE;
 
     #[test]
-    fn an_unread_answer_holds_up_only_other_large_ones() {
-        static BUDGET: Budget = Budget::new(1_000_000);
-        let answer = |bytes| {
+    fn a_large_answer_holds_up_only_other_large_ones() {
+        static BUDGET: Budget = Budget::new(64 << 20);
+        let answer = |kibibytes: usize| {
             let mut charge = BUDGET.charge();
-            charge.add(bytes).map(|()| charge).map_err(|error| error.status().as_u16())
+            charge.add(kibibytes << 10).map(|()| charge).map_err(|error| error.status().as_u16())
         };
-        let unread = answer(1_060_000).unwrap();
-        assert_eq!(
-            [50_000, 500_000, 2_000_000].map(|bytes| answer(bytes).err()),
-            [None, Some(503), Some(413)]
-        );
-        drop(unread);
-        assert!(answer(500_000).is_ok());
-    }
-
-    #[test]
-    fn work_waits_for_memory_until_its_deadline() {
-        static BUDGET: Budget = Budget::new(1_000_000);
-        let all = BUDGET.wait_for(usize::MAX, Instant::now()).unwrap();
-        assert_eq!(BUDGET.wait_for(500_000, Instant::now()).unwrap_err().status().as_u16(), 503);
-        let waiting = std::thread::spawn(|| BUDGET.wait_for(500_000, Instant::now() + PATIENCE));
-        drop(all);
-        assert!(waiting.join().unwrap().is_ok());
+        let large = answer(64 << 10).unwrap();
+        assert_eq!([1000, 2000, 70_000].map(|size| answer(size).err()), [None, Some(503), Some(413)]);
+        let reserve: Vec<_> = (0..100).map_while(|_| answer(1024).ok()).collect();
+        assert_eq!((reserve.len(), answer(64).err()), (8, None));
+        drop(large);
+        assert!(answer(2000).is_ok());
     }
 }

@@ -1,6 +1,7 @@
 //! The difference between two versions.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
@@ -11,10 +12,9 @@ use hollowcast_records::internal::describe::differences::Differences;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
-use super::ReadError;
 use super::answers::{Change, ChangeCounts, Difference, FieldCount, KeyChange, KeyedChange, TypeDifference};
-use super::budget::{ANSWERS, Charge, WORK};
-use super::prepared::Prepared;
+use super::worker::LONG_BYTES;
+use super::{Charge, ReadError, View, Worker};
 
 /// How long the fields of changed records are compared. Afterwards, changes are only counted.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -22,8 +22,6 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const MOST_EXAMPLES: usize = 40_000;
 /// The most memory that an example takes.
 const EXAMPLE_BYTES: usize = LONGEST_KEY + 128;
-/// How long a comparison waits for others to free the memory for its examples.
-const WAIT: Duration = Duration::from_secs(5);
 /// Longer sort keys end in their hash, so that they take little memory and fit into an address.
 const LONGEST_KEY: usize = 256;
 
@@ -59,13 +57,25 @@ pub(crate) enum ChangeKind {
     Removed,
 }
 
+impl Excerpt {
+    /// Returns the most memory that it takes to find the records.
+    pub(super) fn work_bytes(&self) -> usize {
+        match self.focus {
+            Focus::Overview => MOST_EXAMPLES * EXAMPLE_BYTES,
+            Focus::Kind(..) => LONG_BYTES,
+            Focus::Record(_) => 0,
+        }
+    }
+}
+
 /// Compares all types of two versions, or only one.
 pub(super) fn between(
-    older: &Prepared,
-    newer: &Prepared,
+    older: &View,
+    newer: &View,
     excerpt: &Excerpt,
+    worker: &Worker,
 ) -> Result<Difference, ReadError> {
-    let (states, only) = ([&*older.state, &*newer.state], excerpt.only.as_deref());
+    let (states, only) = ([older.state(), newer.state()], excerpt.only.as_deref());
     let comparison = Comparison::new(states[0], states[1]);
     let names: Vec<&str> =
         comparison.type_names().filter(|name| only.is_none_or(|only| only == *name)).collect();
@@ -80,29 +90,24 @@ pub(super) fn between(
         _ => None,
     };
     let records = Differences::new(states[0], states[1]);
-    let most_examples = if excerpt.focus == Focus::Overview { MOST_EXAMPLES } else { 0 };
-    let _examples = WORK.wait_for(most_examples * EXAMPLE_BYTES, Instant::now() + WAIT)?;
-    let (deadline, mut memory) = (Instant::now() + PATIENCE, ANSWERS.charge());
+    let (deadline, mut memory) = (Instant::now() + PATIENCE, Charge::default());
     let types = names.into_iter().map(|name| {
         let (after, examples) = (after.as_deref(), AtomicUsize::new(0));
         let comparer = Comparer { states, name, records: &records, excerpt, after, deadline, examples };
-        let (add, append) =
-            (|all: &mut _, pair| comparer.add(all, pair), |all: &mut _, more| comparer.append(all, more));
+        let add = |all: &mut _, pair| worker.check().and_then(|()| comparer.add(all, pair));
+        let append = |all: &mut _, more| comparer.append(all, more);
         let found = match &excerpt.focus {
             Focus::Record(key) => comparer.one(row_of(older, name, key)?, row_of(newer, name, key)?)?,
             _ => comparison.fold(name, Found::default, add, append)?,
         };
         comparer.describe(found, &mut memory)
     });
-    Ok(Difference {
-        from: older.version(),
-        to: newer.version(),
-        types: types.collect::<Result<_, ReadError>>()?,
-    })
+    let types = types.collect::<Result<_, ReadError>>()?;
+    Ok(Difference { from: older.version(), to: newer.version(), types, _memory: Arc::new(memory) })
 }
 
-fn row_of<'s>(version: &'s Prepared, type_name: &str, key: &str) -> Result<Option<Row<'s>>, ReadError> {
-    let Ok((plan, table)) = version.find(type_name) else { return Ok(None) };
+fn row_of<'s>(view: &'s View, type_name: &str, key: &str) -> Result<Option<Row<'s>>, ReadError> {
+    let Ok((plan, table)) = view.version.find(type_name) else { return Ok(None) };
     Ok(table.get_bytes(&plan.key(key)?))
 }
 
@@ -297,7 +302,8 @@ impl<'s> Comparer<'s> {
             let names = fields.iter().map(|field| size_of_val(field) + field.field.len());
             let size = values.flatten().map(|value| value.get().len()).chain(names).sum::<usize>();
             let key = described.key.shown();
-            memory.add(key.len() + size)?;
+            // The answer copies each change.
+            memory.add(2 * (key.len() + size))?;
             bytes += size;
             let change = match (pair, described.record) {
                 (RecordPair::Added(_), Some(record)) => Change::Added { record },

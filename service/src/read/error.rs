@@ -93,10 +93,10 @@ pub enum ReadError {
         /// Number of records of the type.
         total: u64,
     },
-    /// An answer needs more memory than all answers together may have.
-    #[error("the answer has more than {mebibytes} MiB: ask for fewer records at a time")]
+    /// A body or an answer needs more memory than all of them together may have.
+    #[error("this request needs more than {mebibytes} MiB of memory: ask for fewer records at a time")]
     TooLarge {
-        /// The memory for all answers.
+        /// The memory for all of them.
         mebibytes: usize,
     },
     /// Other requests hold the memory that this one needs.

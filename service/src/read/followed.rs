@@ -32,8 +32,7 @@ use super::older::OlderVersions;
 use super::part::{HeldPart, refuse_partial};
 use super::past::Past;
 use super::prepared::Prepared;
-use super::view::blocking;
-use super::{Excerpt, Focus, Options, ReadError, View, difference, history};
+use super::{Excerpt, Focus, Options, ReadError, View, Worker, difference, history};
 
 /// Number of refreshes that a slow receiver may be behind.
 const REFRESHES: usize = 16;
@@ -277,7 +276,8 @@ impl Followed {
             refuse_partial(name, filter.part_of(name), what)?;
         }
         let [older, newer] = self.pair(from, to).await?;
-        blocking(move || difference::between(&older.version, &newer.version, &excerpt)).await
+        let bytes = excerpt.work_bytes();
+        Worker::run(bytes, move |worker| difference::between(&older, &newer, &excerpt, worker)).await
     }
 
     /// Returns the changes of a record in the kept versions, as far as they are found until `deadline`.

@@ -1,5 +1,6 @@
 //! The history of a record.
 
+use std::sync::Arc;
 use std::time::Instant;
 
 use hollowcast::internal::prelude::*;
@@ -7,11 +8,14 @@ use hollowcast::schema::{Schema, TypeFilter};
 use hollowcast::tools::{Changes, History, HistoryEntry, HistoryOptions, RecordChange as Found};
 use hollowcast_records::Field;
 use hollowcast_records::ingest::KeyParser;
+use tokio::sync::Semaphore;
 
 use super::answers::{Change, RecordChange, RecordHistory};
-use super::budget::ANSWERS;
 use super::view::raw_json;
-use super::{Followed, ReadError};
+use super::{Charge, Followed, ReadError};
+
+/// The histories that are read at the same time. Each has the list of all versions, and parts of some deltas.
+static READINGS: Semaphore = Semaphore::const_new(16);
 
 /// Reads the changes of a record until `deadline`, or until the memory for answers runs out.
 pub(super) async fn of(
@@ -30,10 +34,11 @@ pub(super) async fn of(
     };
     // A second load of the current version would hash its files again.
     let current = followed.state();
-    let mut found = Vec::new();
+    let (mut found, mut charge) = (Vec::new(), Charge::default());
     let read = async {
+        let _turn = READINGS.acquire().await;
         let history = History::open_beside(followed.dataset(), options, current).await?;
-        read_all(history.changes_by(type_name, bytes)?, &mut found).await
+        read_all(history.changes_by(type_name, bytes)?, &mut found, &mut charge).await
     };
     let is_complete = tokio::time::timeout_at(deadline.into(), read).await.unwrap_or(Ok(false))?;
     if found.is_empty() && is_complete {
@@ -46,12 +51,20 @@ pub(super) async fn of(
         message: entry.message,
         change: change(entry.change),
     });
-    Ok(RecordHistory { changes: changes.collect(), oldest: followed.past.oldest(), is_complete })
+    Ok(RecordHistory {
+        changes: changes.collect(),
+        oldest: followed.past.oldest(),
+        is_complete,
+        _memory: Arc::new(charge),
+    })
 }
 
 /// Returns false if the memory has run out.
-async fn read_all(mut changes: Changes<'_>, found: &mut Vec<HistoryEntry>) -> hollowcast::Result<bool> {
-    let mut memory = ANSWERS.charge();
+async fn read_all(
+    mut changes: Changes<'_>,
+    found: &mut Vec<HistoryEntry>,
+    memory: &mut Charge,
+) -> hollowcast::Result<bool> {
     while let Some(entry) = changes.next().await? {
         // The answer copies each change.
         if memory.add(2 * bytes_of(&entry)).is_err() {

@@ -15,9 +15,9 @@ use hollowcast_records::filter::Query;
 use rayon::prelude::*;
 
 use super::ReadError;
-use super::budget::WORK;
 use super::cursor::{Cursor, OrderId, Position};
 use super::search::{Compiled, Search};
+use super::worker::LONG_BYTES;
 
 /// Types with a key and at most so many records are listed by key. For more, a scan for each page would cost too much.
 const SORTED: u64 = 100_000;
@@ -25,7 +25,7 @@ const SORTED: u64 = 100_000;
 const OVERTIME: Duration = Duration::from_secs(5);
 /// A search that runs out of time follows the hashes for this fraction of its time, to have a first page.
 const SECOND_TRY_SHARE: u32 = 4;
-/// The number of records that a search tests at once: between two looks at the clock, or without a budget for them.
+/// The number of records that a search tests at once: between two looks at the clock, or without waiting behind scans.
 const FEW: usize = 4096;
 /// The most records that a search takes from a shard at once.
 const WINDOW: usize = 1 << 17;
@@ -74,7 +74,8 @@ impl<'v> Search<'v> {
     /// Returns all matches, or `None` if there are more than `most`.
     pub(super) fn all(&self, most: usize) -> Result<Option<Vec<Row<'v>>>, ReadError> {
         let Compiled { query, named } = self.compile()?;
-        let mut count = self.table.len();
+        let (query, mut count) = (query.limit(most), self.table.len());
+        self.need_scan(&query, count.min(most as u64))?;
         // Counting keeps no matches, so a search that is refused takes no memory.
         if count > most as u64 {
             count = self.finished(self.sorted(&query.limit(0), 0)?)?.matches.unwrap_or(count);
@@ -118,7 +119,7 @@ impl<'v> Search<'v> {
             return self.finished(self.sorted(&query.limit(wanted), total)?);
         }
         let second_try = deadline.saturating_duration_since(Instant::now()) / SECOND_TRY_SHARE;
-        let query = query.limit(wanted).until(deadline);
+        let query = self.until(query.limit(wanted), deadline);
         match self.sorted(&query, total)? {
             listing if listing.matches.is_some() => Ok(listing),
             _ => self.hashed(&query, KeyHash(0), wanted, Instant::now() + second_try),
@@ -148,14 +149,10 @@ impl<'v> Search<'v> {
 
     /// Runs a query that has at most `matches` matches. Leaves them uncounted if its time ends.
     fn sorted(&self, query: &Query<'v>, matches: u64) -> Result<Listing<'v>, ReadError> {
-        let (kept, latest) = (query.kept_bytes(matches as usize), self.latest());
-        let memory = WORK.wait_for(kept, latest)?;
         let found = if let Some(found) = query.find_among_few(FEW)? {
             found
         } else {
-            // Requests that waited while they held memory could hold up each other.
-            drop(memory);
-            let _memory = WORK.wait_for(kept + query.candidate_bytes().min(CANDIDATE_BYTES), latest)?;
+            self.need_scan(query, matches)?;
             query.find()?
         };
         let interval_index = found.interval_index.map(|index| index.name().to_owned());
@@ -166,6 +163,17 @@ impl<'v> Search<'v> {
             index: found.index.map(|index| index.name.clone()).or(interval_index),
             ..Listing::default()
         })
+    }
+
+    /// Asks for all the memory of a search that tests many records, so that it need not begin again later.
+    fn need_scan(&self, query: &Query<'v>, matches: u64) -> Result<(), ReadError> {
+        let total = self.table.len() as usize;
+        if total <= FEW {
+            return Ok(());
+        }
+        let sorted = query.kept_bytes(matches as usize) + query.candidate_bytes().min(CANDIDATE_BYTES);
+        let hashed = WINDOW.min(total) * size_of::<(KeyHash, Row<'_>)>();
+        self.worker.need(self.verdict_bytes + sorted.max(hashed).max(LONG_BYTES))
     }
 
     /// Refuses a sorted listing that has not seen all records, because it may lack the first ones.
@@ -187,12 +195,14 @@ impl<'v> Search<'v> {
         let total = self.table.len();
         // Each window reads the keys of a whole shard, so it is wide enough that a list rarely needs a second one.
         let window = if self.is_list() { wanted + wanted / 2 + 64 } else { WINDOW };
-        let bytes = window.min(total as usize) * size_of::<(KeyHash, Row<'_>)>();
-        let _memory = WORK.wait_for(bytes, self.latest())?;
+        if !self.is_list() {
+            self.need_scan(query, 0)?;
+        }
         let (mut listing, mut next) = (Listing { is_hashed: true, ..Listing::default() }, Some(first));
         'windows: while let Some(first) = next {
             let window = self.table.hash_window(first, window as u64)?;
             for rows in window.rows.chunks(FEW) {
+                self.worker.check()?;
                 if self.is_list() {
                     listing.rows.extend(rows.iter().map(|(_, row)| *row));
                 } else if listing.searched > 0 && Instant::now() >= deadline {

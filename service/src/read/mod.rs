@@ -26,14 +26,16 @@ mod past;
 mod prepared;
 mod schema;
 mod search;
+mod sending;
 mod taken_back;
 #[cfg(test)]
 mod tests;
 mod view;
 mod visible;
 mod words;
+mod worker;
 
-pub(crate) use budget::{Charge, LargeAnswer};
+pub(crate) use budget::Charge;
 pub use datasets::{Datasets, ListenerOf, Options, Source};
 pub(crate) use difference::{ChangeKind, Excerpt, Focus};
 pub(crate) use download::DOWNLOAD_RECORDS;
@@ -45,6 +47,7 @@ pub(crate) use named::VersionParameter;
 pub use pace::RefreshTable;
 pub(crate) use part::HeldPart;
 pub(crate) use past::KnownRules;
-pub(crate) use view::blocking;
+pub(crate) use sending::{charge_answers, charged};
 pub use view::{RecordQuery, View};
 pub(crate) use visible::{Guarded, Permitted, Visible};
+pub(crate) use worker::Worker;

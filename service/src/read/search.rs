@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Instant;
 
 use hollowcast::internal::prelude::*;
 use hollowcast::state::{Row, Table};
@@ -10,11 +11,11 @@ use hollowcast_records::internal::address_fields;
 use hollowcast_records::{RecordKey, record_json};
 
 use super::answers::RecordPage;
-use super::budget::ANSWERS;
 use super::part::refuse_partial;
 use super::prepared::{Prepared, TypePlan};
 use super::words::Words;
-use super::{ReadError, RecordQuery};
+use super::worker::WORK_BYTES;
+use super::{Charge, ReadError, RecordQuery, Worker};
 
 /// The largest number of filters, of fields to sort by, and of selected fields.
 const MOST: usize = 100;
@@ -27,6 +28,9 @@ pub(super) struct Search<'v> {
     pub(super) plan: &'v TypePlan,
     pub(super) table: &'v Table,
     pub(super) asked: &'v RecordQuery,
+    pub(super) worker: &'v Worker,
+    /// The most memory in which the filters remember the records that they have reached by references.
+    pub(super) verdict_bytes: usize,
 }
 
 /// The matches of a search, in their order.
@@ -41,10 +45,26 @@ impl<'v> Search<'v> {
         version: &'v Prepared,
         type_name: &str,
         asked: &'v RecordQuery,
+        worker: &'v Worker,
     ) -> Result<Self, ReadError> {
         let (plan, table) = version.find(type_name)?;
         refuse_partial(type_name, table.part(), "a list or a search")?;
-        Ok(Self { version, plan, table, asked })
+        let (state, (conditions, _)) =
+            (&version.state, conditions_and_words(asked.q.trim()).unwrap_or_default());
+        let reached =
+            Query::types_reached(state.schema(), plan.index, &conditions[..conditions.len().min(MOST)]);
+        let verdict_bytes: usize =
+            reached.iter().filter_map(|name| Some(state.held(name)?.len() as usize)).sum();
+        // The sizing guide leaves a quarter of the size free, so one such filter fits however large the dataset is.
+        if verdict_bytes > WORK_BYTES && verdict_bytes - WORK_BYTES > state.memory_bytes() as usize / 4 {
+            return Err(ReadError::Invalid(format!(
+                "these filters follow {} references, which needs {} MiB of memory: use fewer such filters, or shorter paths",
+                reached.len(),
+                verdict_bytes >> 20
+            )));
+        }
+        worker.need(verdict_bytes)?;
+        Ok(Self { version, plan, table, asked, worker, verdict_bytes })
     }
 
     /// Returns the page that was asked for. It ends early if its records take too much memory.
@@ -54,7 +74,7 @@ impl<'v> Search<'v> {
         let selection = Selection::new(schema, plan.index, &select)?;
         let listing = self.listing()?;
         let (mut records, mut keys) = (Vec::new(), Vec::new());
-        let (mut memory, mut bytes, mut lacks_memory) = (ANSWERS.charge(), 0, false);
+        let (mut memory, mut bytes, mut lacks_memory) = (Charge::default(), 0, false);
         for row in listing.rows.iter().take(self.asked.limit) {
             let record = record_json(schema, &self.version.plans.printer, &plan.name, *row)?;
             let key = plan.has_key().then(|| RecordKey::of(schema, &plan.name, &record).shown());
@@ -63,7 +83,7 @@ impl<'v> Search<'v> {
             // The answer copies each record. Even the largest record must fit, or no page could get past it.
             let needed = 2 * record.get().len() + key.as_ref().map_or(0, String::len);
             if records.is_empty() {
-                memory.add(needed.min(ANSWERS.limit))?;
+                memory = Charge::indivisible(needed)?;
             } else if bytes > PAGE_BYTES || memory.add(needed).is_err() {
                 lacks_memory = bytes <= PAGE_BYTES;
                 break;
@@ -82,7 +102,7 @@ impl<'v> Search<'v> {
             keys,
             records,
             is_repeatable: listing.matches.is_some() && !lacks_memory,
-            memory: Arc::new(memory),
+            _memory: Arc::new(memory),
         })
     }
 
@@ -114,7 +134,13 @@ impl<'v> Search<'v> {
         if let Some(named) = named {
             query = query.and(move |row| !is_same(named, row));
         }
-        Ok(Compiled { named, query: query.sort_by(&fields(&self.asked.sort)?)?.until(self.latest()) })
+        Ok(Compiled { named, query: self.until(query.sort_by(&fields(&self.asked.sort)?)?, self.latest()) })
+    }
+
+    /// Ends the scans of a query at `deadline`, or with the request.
+    pub(super) fn until(&self, query: Query<'v>, deadline: Instant) -> Query<'v> {
+        let worker = self.worker;
+        query.stop_if(move || Instant::now() >= deadline || worker.check().is_err())
     }
 
     /// Returns the question for the records that contain an address, if the search is one and the type has ranges of them.

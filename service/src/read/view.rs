@@ -14,7 +14,7 @@ use super::older::Lease;
 use super::part::refuse_foreign;
 use super::prepared::{Prepared, TypePlan};
 use super::search::Search;
-use super::{LargeAnswer, ReadError, download, schema};
+use super::{ReadError, Worker, download, schema};
 
 /// The number of records of a batch that are loaded from memory together, before the first is printed.
 const KEYS_AT_ONCE: usize = 32;
@@ -176,12 +176,14 @@ impl View {
     /// [`ReadError::UnknownType`], [`ReadError::Filter`], [`ReadError::TooSlow`], [`ReadError::NoMemory`], [`ReadError::OnlyPart`], and [`ReadError::Invalid`] for a wrong [`RecordQuery::after`].
     pub async fn records(&self, type_name: &str, query: RecordQuery) -> Result<RecordPage, ReadError> {
         let (view, type_name) = (self.clone(), type_name.to_owned());
-        blocking(move || Search::new(&view.version, &type_name, &query)?.page()).await
+        Worker::run(0, move |worker| Search::new(&view.version, &type_name, &query, worker)?.page()).await
     }
 
-    /// Returns all matches of a search as CSV, whatever page it names. Blocks the thread.
-    pub(crate) fn csv(&self, type_name: &str, query: &RecordQuery) -> Result<LargeAnswer, ReadError> {
-        download::csv(&self.version, type_name, query)
+    /// Returns all matches of a search as CSV, whatever page it names.
+    pub(crate) async fn csv(&self, type_name: &str, query: RecordQuery) -> Result<Vec<u8>, ReadError> {
+        let (view, type_name) = (self.clone(), type_name.to_owned());
+        Worker::run(0, move |worker| download::csv(&Search::new(&view.version, &type_name, &query, worker)?))
+            .await
     }
 
     /// Tells whether a search for an address finds the records of a type that contain it.
@@ -208,14 +210,4 @@ impl View {
 pub(super) fn raw_json(json: Vec<u8>) -> Box<RawValue> {
     let text = String::from_utf8(json).expect("JSON is text");
     RawValue::from_string(text).expect("the library prints valid JSON")
-}
-
-/// Runs work that needs the processor for long apart from the threads that answer requests.
-pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    match tokio::task::spawn_blocking(work).await {
-        Ok(done) => done,
-        Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-        // The runtime is shutting down and drops this future as well.
-        Err(_) => std::future::pending().await,
-    }
 }
