@@ -79,6 +79,16 @@ impl Schema {
         (unfilled_defaults != self.unfilled_defaults).then(|| Self { unfilled_defaults, ..self.clone() })
     }
 
+    /// Tells whether a type has a field that a version can mark.
+    pub(crate) fn can_have_null_defaults(&self, type_name: &str) -> bool {
+        let Some(record) = self.find_type(type_name).map(|index| self.record_type(index)) else {
+            return false;
+        };
+        let is_key =
+            |field| record.key.iter().any(|path| std::ptr::eq(self.field(record.structure, path), field));
+        fields_of(self, type_name).iter().any(|stored| !stored.can_be_null && !is_key(stored.field))
+    }
+
     /// Tells whether a field that a type has in both schemas reads its default as null in only one of them.
     pub(crate) fn has_other_nulls(&self, other: &Self, type_name: &str) -> bool {
         self.unfilled_defaults != other.unfilled_defaults && {

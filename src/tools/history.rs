@@ -12,6 +12,7 @@ use crate::format::{Manifest, ManifestLink, UNFILLED};
 use crate::identifiers::{ContentHash, Version};
 use crate::loader::{Chain, KeyChange, VersionLoader};
 use crate::progress::{Progress, Stage, Unit};
+use crate::schema::unfilled_defaults::SchemaDefaults;
 use crate::schema::{Schema, StructIndex, TypeFilter};
 use crate::state::packed::PackedRow;
 use crate::state::{Key, State, TableMismatch, check_key};
@@ -202,8 +203,9 @@ async fn is_newest(state: &State, loader: &VersionLoader, chain: &Chain) -> Resu
 
 /// The changes of a record, newest first.
 ///
-/// Each older version costs one request for a small part of its delta, and each change three more. A version without a delta is loaded as a whole. If
-/// retention deletes versions in the meantime, the history ends early.
+/// Each older version costs one request for a small part of its delta, and each change three more. If the type has fields
+/// that cannot be null, each version costs another one, because only its manifest tells whether a 0 has become null. A
+/// version without a delta is loaded as a whole. If retention deletes versions in the meantime, the history ends early.
 pub struct Changes<'h> {
     history: &'h History,
     type_name: String,
@@ -222,7 +224,7 @@ pub struct Changes<'h> {
 #[derive(Default)]
 struct DeltaEffect {
     change: KeyChange,
-    /// The manifests of both versions, if there is a change and they can be read.
+    /// The manifests of both versions if there is a change, or of the older one if a 0 may be null there.
     manifests: Vec<Manifest>,
 }
 
@@ -290,15 +292,16 @@ impl<'h> Changes<'h> {
         let History { loader, chain, .. } = self.history;
         if link.is_break() {
             self.effects = None;
-            let loaded = loader.load(chain, Some(parent.version), None).await?;
+            let loaded = loader.load(chain, Some(parent.version), None).await?.for_reading();
             let schema = loaded.state.schema();
             let key = schema.find_type(&self.type_name).and_then(|_| (self.key)(schema).ok());
             return VersionRecord::find(&loaded.state, &self.type_name, key);
         }
         let Some(key) = &self.record.key else { return Ok(self.record.clone()) };
-        let effects = self
-            .effects
-            .get_or_insert_with(|| delta_effects(self.history, link, self.links, &self.type_name, key));
+        let effects = self.effects.get_or_insert_with(|| {
+            let reads_manifests = self.record.schema.can_have_null_defaults(&self.type_name);
+            delta_effects(self.history, link, self.links, &self.type_name, key, reads_manifests)
+        });
         let DeltaEffect { change: effect, manifests } =
             effects.next().await.expect("each delta has an effect")?;
         self.manifests = manifests;
@@ -309,7 +312,11 @@ impl<'h> Changes<'h> {
             true => effect.record.filter(|message| has_key(&schema, &self.type_name, message, key)),
             false => self.record.message.clone(),
         };
-        Ok(VersionRecord { schema, key: Some(key.clone()), message })
+        let record = VersionRecord { schema, key: Some(key.clone()), message };
+        Ok(match self.manifests.iter().find(|manifest| manifest.version == parent.version) {
+            Some(manifest) => record.as_read_in(manifest),
+            None => record,
+        })
     }
 }
 
@@ -333,7 +340,7 @@ impl VersionRecord {
     }
 
     fn is_like(&self, other: &Self) -> bool {
-        self.message == other.message && self.schema == other.schema
+        self.message == other.message && self.schema.reads_like(&other.schema)
     }
 
     /// Lets the values that nobody has written in the version of `manifest` read as null.
@@ -381,6 +388,7 @@ fn delta_effects<'h>(
     older: &'h [ManifestLink],
     type_name: &str,
     key: &[u8],
+    reads_manifests: bool,
 ) -> BoxStream<'h, Result<DeltaEffect>> {
     let total = Some(older.len() as u64);
     history.loader.progress().stage(Stage { name: "searching versions", unit: Unit::Versions, total });
@@ -388,7 +396,13 @@ fn delta_effects<'h>(
     let links = std::iter::once(link).chain(older).zip(older).take_while(|(link, _)| !link.is_break());
     let effects = stream::iter(links).map(move |(link, parent)| {
         let (type_name, key) = (Arc::clone(&type_name), Arc::clone(&key));
-        async move { delta_effect(history, link, parent, &type_name, &key).await }
+        async move {
+            let mut effect = delta_effect(history, link, parent, &type_name, &key).await?;
+            if reads_manifests && effect.manifests.is_empty() {
+                effect.manifests.extend(history.manifest_of(parent).await.ok());
+            }
+            Ok(effect)
+        }
     });
     effects.buffered(REQUESTS).boxed()
 }

@@ -192,3 +192,20 @@ fn diff_lists_a_zero_that_becomes_null_or_returns() {
         assert!(diff("1", "3").contains("0 added, 0 removed, 0 changed"));
     }
 }
+
+#[test]
+fn history_lists_a_zero_that_becomes_null_or_returns() {
+    let (sandbox, with_sold) = (Sandbox::new(), format!("{ITEM}{SOLD}"));
+    for (lines, records) in [
+        (&*with_sold, "{'id':1,'sold':false}"),
+        (ITEM, "{'id':1}"),
+        (ITEM, "{'id':1}\n{'id':2}"),
+        (&*with_sold, "{'id':1,'sold':false}\n{'id':2,'sold':true}"),
+    ] {
+        declare(&sandbox, lines, &[&file(&sandbox, "Item", records), "--allow-missing=sold"]).succeeds();
+    }
+    let history = sandbox.run("history", &["1"]).succeeds().stdout;
+    let versions: Vec<_> =
+        history.lines().filter_map(|line| line.strip_prefix("version ")?.get(..1)).collect();
+    assert_eq!(versions, ["4", "2", "1"], "{history}");
+}
