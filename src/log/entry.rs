@@ -155,13 +155,14 @@ pub struct Hold {
 }
 
 impl Hold {
-    /// The beginning of the explanation by which all releases recognise [`Hold::after_rollback`].
-    const AFTER_ROLLBACK: &str = "complete records follow the rollback to version ";
+    /// Begins the explanation of [`Hold::after_rollback`].
+    const AFTER_ROLLBACK: &str = "later versions wait after the rollback to version ";
+    /// The log stores this text in its place. It marks that kind of hold, so it never changes.
+    const STORED_AFTER_ROLLBACK: &str = "complete records follow the rollback to version ";
 
     /// The hold with which the rollback to `restored` ends.
     pub(crate) fn after_rollback(by: String, restored: Version) -> Self {
-        let why = format!("{}{restored} only after an unpin, and so do changes", Self::AFTER_ROLLBACK);
-        Self { reason: HoldReason::HeldBack, by, why }
+        Self { reason: HoldReason::HeldBack, by, why: format!("{}{restored}", Self::AFTER_ROLLBACK) }
     }
 
     /// Whether a person has asked for this hold, with a pin or for a review.

@@ -269,13 +269,16 @@ impl RolloutError {
                     "" => "consumers stay".to_owned(),
                     ring => format!("ring {ring} stays"),
                 };
-                let compare = match served.is_none() {
-                    true => format!("hollowcast export URL --version {newest}"),
-                    false => format!("hollowcast diff URL {served} {newest}"),
+                let check = |command| {
+                    format!("check it with `hollowcast {command}`, and if version {newest} is good")
                 };
-                Message::new(format!(
-                    "{who} at version {served}, because {reason}; check it with `{compare}`, and if version {newest} is good, "
-                )) + Advice::Unpin { ring: ring.clone(), version: *newest }
+                let condition = match *served {
+                    Version::NONE => check(format!("export URL --version {newest}")),
+                    _ if served == newest => "if the source is fixed".to_owned(),
+                    _ => check(format!("diff URL {served} {newest}")),
+                };
+                Message::new(format!("{who} at version {served}, because {reason}; {condition}, "))
+                    + Advice::Unpin { ring: ring.clone(), version: *newest }
             }
             Self::Over(rollout) => Message::new(format!(
                 "{rollout} already; `hollowcast rollout start` begins another one, and `hollowcast pin` moves everyone to a version"

@@ -52,7 +52,7 @@ pub(crate) struct Pin {
     message: String,
 }
 
-/// End a pin, an abort, a rollback or a review, so that consumers follow the newest version again
+/// End a pin, an abort, a rollback or a review, so that consumers get new versions again
 ///
 /// VERSION is the version that you have found good. It must not be older than the version that was the newest when the
 /// hold began, or than the one after a rollback. It must be the newest after `publish --hold-back`, and if the newest
@@ -60,7 +60,7 @@ pub(crate) struct Pin {
 ///
 /// You can omit it only if no withdrawn data can be released: the newest version has the records that consumers serve,
 /// the pin froze the newest version without another hold or a rollback, a single version waits for its review, or a ring
-/// only rejoins the others.
+/// only rejoins the others. The hold after a rollback always needs a version.
 ///
 /// Under a policy, this begins a rollout, unless --now is passed. A single ring then joins the other consumers.
 #[derive(Args, Debug)]

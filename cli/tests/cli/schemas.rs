@@ -309,7 +309,7 @@ fn a_rollback_leaves_a_later_field_null() {
     sandbox.publish("2.csv", "id,colour\n1,red\n", &[]).succeeds();
     sandbox.run("rollback", &["1"]).succeeds();
     sandbox.exports("id,colour\n1,\n", &[]);
-    sandbox.publish("3.csv", "id\n1\n2\n", &["--allow-missing"]).fails(13, &["follow the rollback"]);
+    sandbox.publish("3.csv", "id\n1\n2\n", &["--allow-missing"]).fails(13, &["wait after the rollback"]);
     sandbox.run("rollback", &["2"]).succeeds();
     assert_eq!(sandbox.run("get", &["1", "--version=latest"]).json()["colour"], "red");
 }

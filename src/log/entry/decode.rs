@@ -177,7 +177,8 @@ fn read_hold(slot: schema::target::Reader<'_>) -> Result<Option<Hold>, Fault> {
         schema::Hold::Halted => HoldReason::Halted,
         schema::Hold::TakenBack => HoldReason::TakenBack,
     };
-    Ok(Some(Hold { reason, by: text("by", slot.get_by()?)?, why: text("why", slot.get_why()?)? }))
+    let why = text("why", slot.get_why()?)?.replacen(Hold::STORED_AFTER_ROLLBACK, Hold::AFTER_ROLLBACK, 1);
+    Ok(Some(Hold { reason, by: text("by", slot.get_by()?)?, why }))
 }
 
 fn read_manifest(slot: schema::manifest::Reader<'_>) -> Result<ManifestReference, Fault> {

@@ -161,7 +161,7 @@ fn write_hold(mut slot: schema::target::Builder<'_>, hold: &Hold) {
         HoldReason::TakenBack => schema::Hold::TakenBack,
     });
     slot.set_by(&hold.by);
-    slot.set_why(&hold.why);
+    slot.set_why(hold.why.replacen(Hold::AFTER_ROLLBACK, Hold::STORED_AFTER_ROLLBACK, 1));
 }
 
 fn write_snapshots(root: entry::Builder<'_>, entry: &LogEntry) {

@@ -56,6 +56,14 @@ impl Operation for Release {
             if releases_newest(&self.unpin.ring, tail, next) {
                 self.check(tail)?;
             }
+            // Even if no version waits yet, the source may still have what the rollback has withdrawn.
+            let (served, newest) = (tail.target(EVERYONE).version(), tail.latest_version());
+            if self.unpin.ring == EVERYONE && tail.is_held_by_rollback() && self.good < Some(served) {
+                let reason = "a rollback holds all later versions".to_owned();
+                return Err(
+                    RolloutError::Unconfirmed { ring: EVERYONE.to_owned(), served, newest, reason }.into()
+                );
+            }
         }
         Ok(next)
     }

@@ -64,6 +64,20 @@ fn a_rollback_holds_all_later_versions_semantics_21() {
 }
 
 #[test]
+fn only_a_version_from_the_rollback_on_ends_its_hold_semantics_21() {
+    let sandbox = with_bad_version();
+    sandbox.run("rollback", &["1"]).succeeds();
+    for version in [&[][..], &["2"]] {
+        sandbox
+            .run("unpin", version)
+            .fails(5, &["if the source is fixed", &sandbox.pasteable("unpin URL 3")]);
+    }
+    sandbox.run("unpin", &["3"]).succeeds();
+    publish(&sandbox, 5, &[]);
+    serves(&sandbox, 5);
+}
+
+#[test]
 fn a_rollback_that_publishes_nothing_ends_held_too_semantics_21() {
     let sandbox = with_bad_version();
     sandbox.run("set", &["tea", "price=1"]).succeeds();
