@@ -42,13 +42,11 @@ pub enum ConsumerError {
     },
     /// A version failed a test of [`ConsumerBuilder::accept`](super::ConsumerBuilder::accept), or a function of
     /// [`ConsumerBuilder::derive`](super::ConsumerBuilder::derive).
-    #[error(
-        "this program refuses version {version}: {reason}; publish a corrected version, or update the program"
-    )]
+    #[error("this program refuses version {version}: {reason}")]
     Refused {
         /// The version.
         version: Version,
-        /// The error or the panic of the test or function.
+        /// The error or the panic of the test or function, and the way on.
         reason: String,
     },
     /// The process died twice while it loaded a version, or soon after it showed it.

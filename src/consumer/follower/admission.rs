@@ -186,7 +186,12 @@ impl Follower {
     }
 
     pub(super) fn veto(&mut self, new: &Loaded, Veto { reason, is_final }: Veto) -> Error {
-        let refusal = ConsumerError::Refused { version: new.state.version(), reason: reason.clone() };
+        let way_on = match is_final {
+            true => "publish a corrected version, or update the program",
+            false => "`derive` has failed, so the consumer will try this version again",
+        };
+        let refusal =
+            ConsumerError::Refused { version: new.state.version(), reason: format!("{reason}; {way_on}") };
         self.refuse(new, reason, refusal, (!is_final).then(|| self.moment()))
     }
 

@@ -10,7 +10,9 @@ use crate::format::ManifestReference;
 
 /// The number of refused versions that are remembered.
 const REMEMBERED: usize = 16;
+/// The pause after the first failure of `derive`. It is short, because a pin may be waiting.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
+/// Keeps a function that always fails from loading its version at every poll.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
 /// The time on the monotonic clock, and the number of interventions in the newest log entry that was read.

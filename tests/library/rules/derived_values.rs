@@ -82,7 +82,7 @@ async fn a_failure_refuses_the_version_and_keeps_the_value() {
     for (name, reason) in [
         ("unwanted", "refuses version 2: not accepted"),
         ("panic", "refuses version 3: the function of `derive` panicked: out of bounds"),
-        ("error", "refuses version 4: no such city"),
+        ("error", "refuses version 4: no such city; `derive` has failed, so the consumer will try"),
     ] {
         rename(&mut producer, name).await;
         let error = consumer.refresh().await.unwrap_err().to_string();
