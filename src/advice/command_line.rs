@@ -48,10 +48,7 @@ fn words(advice: &Advice) -> Words {
         Advice::AddKey(name) => format!("publish all records with --drop-type {name} and --key").into(),
         Advice::Adopt => "run `hollowcast sign URL --adopt`".into(),
         Advice::AllowEmpty => "allow empty types (`--allow-empty`)".into(),
-        Advice::AllowMissing(fields) => {
-            let flags = fields.iter().map(|field| format!(" --allow-missing={}", quoted(field)));
-            flags.fold("pass".to_owned(), |words, flag| words + &flag).into()
-        }
+        Advice::AllowMissing(fields) => format!("pass{}", allow_missing_flags(fields)).into(),
         Advice::AllowShrink => "pass --allow-shrink or a higher --max-removed".into(),
         Advice::AllRows => Words::Option("--all-rows", None),
         Advice::AllowZeroFormulas => Words::Option("--allow-zero-formulas", None),
@@ -125,6 +122,11 @@ fn words(advice: &Advice) -> Words {
 
 fn pass(flag: &'static str, value: &str) -> Words {
     Words::Option(flag, Some(value.to_owned()))
+}
+
+/// Returns the flags that accept the loss of `fields`, each after a space.
+pub(crate) fn allow_missing_flags(fields: &[String]) -> String {
+    fields.iter().map(|field| format!(" --allow-missing={}", quoted(field))).collect::<Vec<_>>().concat()
 }
 
 /// Quotes a value if a shell needs that.

@@ -430,7 +430,7 @@ impl VersionLoader {
                     return Err(self.with_needed_bytes(error, &route, target.version).await);
                 }
                 Err(error) if self.is_not_mirrored_yet(entry, &route, &error).await => {
-                    failed.add_awaited(error)
+                    failed.add_awaited(error);
                 }
                 Err(error) => {
                     with_version(target.version.0, || {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{SourceKind, option_for};
-use crate::advice::command_line::quoted;
+use crate::advice::command_line::allow_missing_flags;
 use crate::advice::{Advice, Message, Term, escaped};
 use crate::fleet::some_names;
 use crate::producer::Finding;
@@ -72,9 +72,8 @@ fn finding(settings: &Settings, schema: &Schema, name: &str, gap: Gap<'_>, colum
     };
     let (facts, remedy) = match gap {
         Gap::Changes => {
-            let flag =
-                |column: &String| format!(" --allow-missing={}", quoted(&option_for(schema, name, column)));
-            let commands = commands("remove them", &columns.iter().map(flag).collect::<String>());
+            let options: Vec<_> = columns.iter().map(|column| option_for(schema, name, column)).collect();
+            let commands = commands("remove them", &allow_missing_flags(&options));
             (
                 "the changes lack them".to_owned(),
                 format!("add them to the changes, or publish all records once without them{commands}"),

@@ -54,7 +54,7 @@ impl StatedFields {
                 } else if is_raised(&stated.as_map) && !is_stated {
                     of_maps.push(field);
                 }
-                given.extend(Some(field).filter(|_| is_stated && schema.holds_value(field)));
+                given.extend((is_stated && schema.holds_value(field)).then_some(field));
             }
         }
         [of_structs, of_maps, given]

@@ -55,7 +55,7 @@ impl Copying {
 
 #[tokio::test(start_paused = true)]
 async fn a_pin_passes_a_snapshot_and_so_reaches_a_mirror_of_the_mirror() {
-    let mut copying = Copying::begin(Answer::Block).await;
+    let mut copying = Box::pin(Copying::begin(Answer::Block)).await;
     let second = another(3);
     let mut second_follower = process(&copying.mirror, &second.store).following();
     second_follower.copy().await.unwrap();
@@ -81,7 +81,7 @@ async fn a_pin_passes_a_snapshot_and_so_reaches_a_mirror_of_the_mirror() {
 
 #[tokio::test(start_paused = true)]
 async fn a_steady_stream_of_versions_does_not_restart_the_copy_of_a_snapshot() {
-    let mut copying = Copying::begin(Answer::Delay(Duration::from_secs(10))).await;
+    let mut copying = Box::pin(Copying::begin(Answer::Delay(Duration::from_secs(10)))).await;
     let snapshot = copying.source.objects("snapshots").await.remove(1);
     let mut producer = copying.source.producer().await;
     for _ in 0..20 {
@@ -94,7 +94,7 @@ async fn a_steady_stream_of_versions_does_not_restart_the_copy_of_a_snapshot() {
 
 #[tokio::test(start_paused = true)]
 async fn a_new_floor_waits_for_the_running_copy_of_its_snapshot() {
-    let mut copying = Copying::begin(Answer::Block).await;
+    let mut copying = Box::pin(Copying::begin(Answer::Block)).await;
     let (snapshot, before) =
         (copying.source.objects("snapshots").await.remove(1), data(&copying.mirror).await);
     copying.source.retention(1).run(&()).await.unwrap();
@@ -106,7 +106,7 @@ async fn a_new_floor_waits_for_the_running_copy_of_its_snapshot() {
 
 #[tokio::test(start_paused = true)]
 async fn a_snapshot_that_retention_deletes_during_its_copy_never_arrives_semantics_14() {
-    let mut copying = Copying::begin(Answer::Block).await;
+    let mut copying = Box::pin(Copying::begin(Answer::Block)).await;
     copying.step().await.unwrap();
     copying.client.recover();
     publish(&copying.source, "three").await;
@@ -117,7 +117,7 @@ async fn a_snapshot_that_retention_deletes_during_its_copy_never_arrives_semanti
 
 #[tokio::test(start_paused = true)]
 async fn a_break_waits_for_its_snapshot() {
-    let mut copying = Copying::begin(Answer::Block).await;
+    let mut copying = Box::pin(Copying::begin(Answer::Block)).await;
     let mut producer = copying.source.producer_builder(breaking_schema()).start().await.unwrap();
     let options = CycleOptions { accept_break: true, ..CycleOptions::default() };
     published(producer.cycle_with(options, |writer| add(writer, &[(1, "three")])).await);
@@ -154,7 +154,7 @@ mod busy {
 
     #[tokio::test(start_paused = true)]
     async fn a_tail_waits_once_the_deltas_after_the_stored_snapshot_no_longer_reach_it() {
-        let mut copying = Copying::begin(Answer::Block).await;
+        let mut copying = Box::pin(Copying::begin(Answer::Block)).await;
         let mut producer = copying.source.producer().await;
         // A manifest links 256 versions.
         for _ in 0..17 {
