@@ -10,8 +10,8 @@ use hollowcast::state::Row;
 use super::{ExportError, Exporter, in_batches, values};
 use crate::ingest::json_lines::Value;
 use crate::ingest::{
-    BYTE_ORDER_MARK, Delimiter, is_comment, is_converted, is_formula, is_null_of_database, is_sum,
-    may_be_grouped,
+    BYTE_ORDER_MARK, Delimiter, is_comment, is_formula, is_null_of_database, is_sum, may_be_grouped,
+    needs_apostrophe,
 };
 
 /// The dialect of an export as CSV.
@@ -163,7 +163,7 @@ fn write_decimal(text: &str, delimiter: u8, out: &mut Vec<u8>) {
 
 /// Writes a text that must not be converted.
 fn write_verbatim(text: &str, delimiter: u8, out: &mut Vec<u8>) {
-    match is_converted(text) {
+    match needs_apostrophe(text) {
         true => write_quoted(&format!("'{text}"), out),
         false => write_inert(text, delimiter, out),
     }

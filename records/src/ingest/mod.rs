@@ -30,8 +30,9 @@ pub(crate) use rows::folders;
 pub use rows::json_lines;
 pub(crate) use rows::json_records::{ENTRIES, Suggestion, key_field, row_names, skipped_members};
 pub(crate) use rows::{
-    BYTE_ORDER_MARK, ChunkCache, DatePattern, Expected, Fill, IDENTIFIERS, StoredRecords, for_type, has_word,
-    is_converted, is_formula, is_null_of_database, is_null_word, may_be_grouped, plain_duration,
+    BYTE_ORDER_MARK, CellOf, ChunkCache, DatePattern, Expected, Fill, IDENTIFIERS, StoredRecords, for_type,
+    has_word, is_formula, is_null_of_database, is_null_word, may_be_grouped, needs_apostrophe,
+    plain_duration,
 };
 pub(crate) use values::encode::{
     self, Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver_distinct,

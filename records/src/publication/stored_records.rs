@@ -7,10 +7,10 @@ use hollowcast::internal::prelude::*;
 use hollowcast::internal::schema::fields_by_column;
 use hollowcast::internal::wire::{DynamicStruct, DynamicValue};
 use hollowcast::schema::{Field, StructIndex};
-use hollowcast::state::Table;
+use hollowcast::state::{Row, Table};
 
 use super::types::TypeInput;
-use crate::ingest::{KeyParser, StoredRecords};
+use crate::ingest::{CellOf, KeyParser, StoredRecords};
 
 /// The records of a type in the newest version.
 pub(super) struct NewestRecords<'n> {
@@ -41,22 +41,36 @@ impl<'n> NewestRecords<'n> {
         let mut keys = absent.map(|key| parser.text(key).into_owned());
         keys.find(|key| key.trim() != key && self.has_key(&|_| Some(key.trim().to_owned())))
     }
+
+    fn row(&self, cell_of: CellOf<'_>) -> Option<Row<'n>> {
+        self.table.get_bytes(&self.parser.as_ref()?.of_cells(cell_of)?)
+    }
+
+    fn has_text(&self, row: Row<'_>, field: &Field, test: &mut dyn FnMut(&str) -> bool) -> bool {
+        row.with_whole(|record| {
+            let record = DynamicStruct::new(self.newest.schema(), self.structure, record);
+            record.value(field).is_ok_and(|value| has_text(value, test))
+        })
+    }
 }
 
 impl StoredRecords for NewestRecords<'_> {
-    fn has_key(&self, cell_of: &dyn Fn(&str) -> Option<String>) -> bool {
-        let key = self.parser.as_ref().and_then(|parser| parser.of_cells(cell_of));
-        key.is_some_and(|key| self.table.get_bytes(&key).is_some())
+    fn has_key(&self, cell_of: CellOf<'_>) -> bool {
+        self.row(cell_of).is_some()
+    }
+
+    fn text_of(&self, cell_of: CellOf<'_>, field: &str) -> Option<String> {
+        let mut found = None;
+        self.has_text(self.row(cell_of)?, self.fields.get(field)?, &mut |text| {
+            found = Some(text.to_owned());
+            true
+        });
+        found
     }
 
     fn any_text(&self, field: &str, test: &mut dyn FnMut(&str) -> bool) -> bool {
         let Some(&field) = self.fields.get(field) else { return false };
-        self.table.rows().any(|row| {
-            row.with_whole(|record| {
-                let record = DynamicStruct::new(self.newest.schema(), self.structure, record);
-                record.value(field).is_ok_and(|value| has_text(value, test))
-            })
-        })
+        self.table.rows().any(|row| self.has_text(row, field, test))
     }
 }
 

@@ -13,7 +13,7 @@ pub(crate) fn is_formula(text: &str) -> bool {
 }
 
 /// Whether a spreadsheet would convert a text, such as `00123`, `1E5`, `SEPT2` or `true`.
-pub(crate) fn is_converted(text: &str) -> bool {
+fn is_converted(text: &str) -> bool {
     let is_part_of_value = |word: &str| {
         matches!(word, "" | "e" | "t" | "am" | "pm")
             || word.len() >= 3 && MONTHS.split(' ').any(|month| month.starts_with(word))
@@ -25,8 +25,16 @@ pub(crate) fn is_converted(text: &str) -> bool {
     is_value || matches!(lower.as_str(), "true" | "false")
 }
 
-/// Returns the text that an export would write as this cell, if the cell has an apostrophe of an export.
+/// Whether an export marks a text: a spreadsheet would change it, or it looks like a marked cell itself.
+pub(crate) fn needs_apostrophe(text: &str) -> bool {
+    is_formula(text) || is_converted(text) || without_apostrophe(text).is_some()
+}
+
+/// Returns the text of a cell in an export, if the cell has a mark.
+///
+/// That includes codes which have been edited, such as `'00501-A`, but not words such as `'tis`.
 #[inline]
 pub(in crate::ingest) fn without_apostrophe(cell: &str) -> Option<&str> {
-    cell.strip_prefix('\'').filter(|text| is_formula(text) || is_converted(text))
+    let is_code = |text: &str| text.starts_with('\'') || text.contains(|it: char| it.is_ascii_digit());
+    cell.strip_prefix('\'').filter(|text| is_code(text) || is_formula(text) || is_converted(text))
 }

@@ -71,10 +71,16 @@ impl Kind {
     }
 }
 
+/// Returns the cell that a row has in the column with a name.
+pub(crate) type CellOf<'c> = &'c dyn Fn(&str) -> Option<String>;
+
 /// The records that the dataset has of a type. They tell what is usual in its files.
 pub(crate) trait StoredRecords: Sync {
     /// Whether a record has the key whose columns have these cells.
-    fn has_key(&self, cell_of: &dyn Fn(&str) -> Option<String>) -> bool;
+    fn has_key(&self, cell_of: CellOf<'_>) -> bool;
+
+    /// Returns the text that the record with such a key has in a field, unless it is empty.
+    fn text_of(&self, cell_of: CellOf<'_>, field: &str) -> Option<String>;
 
     /// Whether a text of a field passes a test. Empty texts are left out.
     fn any_text(&self, field: &str, test: &mut dyn FnMut(&str) -> bool) -> bool;

@@ -29,7 +29,7 @@ mod spelling;
 mod workbook;
 
 pub(super) use apostrophes::without_apostrophe;
-pub(crate) use apostrophes::{is_converted, is_formula};
+pub(crate) use apostrophes::{is_formula, needs_apostrophe};
 pub(super) use cells::{Cell, Form, Rows, for_each_row, if_plain_quotes, name_the_encoding, utf8};
 pub(crate) use chunk_cache::ChunkCache;
 pub(super) use chunk_cache::{CachedChunks, Entry};
@@ -37,7 +37,7 @@ pub(super) use chunks::{Chunk, ChunkReader, lock, process, process_chunks};
 pub(super) use damage::{DigitCheck, is_code, is_error_cell, is_shortened};
 pub(crate) use date_pattern::DatePattern;
 pub(super) use escapes::{NULL, decode};
-pub(crate) use expected::{Expected, StoredRecords};
+pub(crate) use expected::{CellOf, Expected, StoredRecords};
 pub(super) use expected::{Kind, folded, is_same_name};
 pub(crate) use fills::Fill;
 pub(crate) use headings::{IDENTIFIERS, has_word};

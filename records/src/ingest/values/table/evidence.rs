@@ -7,12 +7,11 @@ use hollowcast::schema::infer::{Place, Shape};
 
 use super::column::Column;
 use super::dates::{Patterns, is_iso_date};
-use super::marked_cells::MarkedCells;
 use super::stray_rows::Table;
 use crate::ingest::rows::{
     Cell, CellKind, DigitCheck, Form, Kind, Mark, Reading, begins_like_date, is_clearly_text, is_code,
     is_dressed_number, is_error_cell, is_null_among_numbers, is_null_of_database, is_null_word, is_shortened,
-    is_too_precise, may_be_grouped,
+    is_too_precise, may_be_grouped, without_apostrophe,
 };
 
 /// Number of characters that are kept of a cell, which is more than a message shows.
@@ -78,6 +77,10 @@ pub(super) enum Sort {
     Timestamp,
     /// A cell with digits that does not even begin like such a date.
     Undated,
+    /// A cell such as `'02134`, whose apostrophe may be the mark of an export for spreadsheets.
+    Apostrophe,
+    /// Such a cell in needless quotes, which is how that export writes it.
+    QuotedApostrophe,
     /// A text that is none of these.
     Word,
 }
@@ -104,7 +107,6 @@ pub(super) struct Seen {
     pub(super) has_other_words: bool,
     /// A bit for each number of decimals in a column of floats.
     pub(super) decimals: u64,
-    pub(super) marked: MarkedCells,
     /// Whether one more cell that is clearly text would only be counted.
     is_free_text: bool,
     digit_check: DigitCheck,
@@ -191,8 +193,11 @@ impl Seen {
             }
             CellKind::Text => {
                 self.shape.observe_text(text, place);
-                if expected.is_some() {
-                    self.marked.add(text);
+                if expected.is_some() && without_apostrophe(text).is_some() {
+                    self.keep(Sort::Apostrophe, line, text);
+                    if table.is_exact(cell) && text.trim_end() == text {
+                        self.keep(Sort::QuotedApostrophe, line, text);
+                    }
                 }
                 let fits = expected.is_some_and(Kind::has_fractions) && is_infinite();
                 if !fits {
@@ -364,7 +369,6 @@ impl Seen {
         self.shortest =
             self.shortest.take().into_iter().chain(later.shortest).min_by_key(|cell| cell.text.len());
         self.shape.merge(later.shape);
-        self.marked.merge(later.marked);
         self.spelled += later.spelled;
         self.whole_texts += later.whole_texts;
         self.spaced |= later.spaced;

@@ -50,7 +50,8 @@ pub(in crate::ingest) fn survey(
         let header = Header::read(source, expected)?;
         Survey::of(Table { source, header: &header, stored }, file, None, &|_| {}).map(|all| (header, all))
     };
-    let exported = exported_columns(&all.cells(Table { source, header: &header, stored }));
+    let table = Table { source, header: &header, stored };
+    let exported = exported_columns(table, &all.cells(table))?;
     if !exported.is_empty() && decided.apostrophes.set(exported).is_ok() {
         (header, all) = repeat()?;
     }

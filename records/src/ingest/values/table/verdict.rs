@@ -111,7 +111,7 @@ impl<'c> Cells<'c> {
         self.table.source.error(cell.line, fault).advising(advice)
     }
 
-    fn any_stored(self, mut test: impl FnMut(&str) -> bool) -> bool {
+    pub(super) fn any_stored(self, mut test: impl FnMut(&str) -> bool) -> bool {
         self.table.stored.is_some_and(|stored| stored.any_text(&self.column.name, &mut test))
     }
 
