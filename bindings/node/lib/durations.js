@@ -9,11 +9,14 @@ const UNITS = {
   "duration(ns)": ["nanoseconds", 1n],
 };
 
+const REMEDY = 'pass a Temporal.Duration, or a text such as "PT30S"';
+
 /**
  * @param {string} label such as `duration(ms)`
+ * @param {string} field
  * @returns {import("./logical.js").Form}
  */
-function durationForm(label) {
+function durationForm(label, field) {
   const [name, unit] = UNITS[label];
   const perSecond = 1_000_000_000n / unit;
   return {
@@ -26,28 +29,33 @@ function durationForm(label) {
       return Temporal.Duration.from({ seconds, [name]: Number(count % perSecond) });
     },
     store(value) {
-      if (typeof value === "number") {
-        throw new TypeError(`the number ${value} has no unit; pass a Temporal.Duration, or a text such as "PT30S"`);
-      }
+      if (typeof value === "number") throw new TypeError(`${field}: the number ${value} has no unit; ${REMEDY}`);
       if (typeof value !== "string" && !(value instanceof Temporal.Duration)) return value;
-      const nanoseconds = nanosecondsOf(Temporal.Duration.from(value));
+      const nanoseconds = nanosecondsOf(value, field);
       const count = nanoseconds / unit;
       if (nanoseconds % unit === 0n) return count;
       // Like the value itself, this number lies between two counts.
       const between = Number(count) + (nanoseconds < 0n ? -0.5 : 0.5);
-      if (Number.isInteger(between)) throw new RangeError(`${value} is finer than its field; round it to ${name}`);
+      if (Number.isInteger(between)) throw new RangeError(`${value} is finer than ${field}; round it to ${name}`);
       return between;
     },
   };
 }
 
 /**
- * A day has 24 hours. Temporal refuses to round weeks, months and years, which have no fixed length.
- * @param {Temporal.Duration} duration
+ * A day has 24 hours, and a week 7 days. Temporal refuses to round months and years, which have no fixed length.
+ * @param {Temporal.Duration | string} value
+ * @param {string} field
  */
-function nanosecondsOf(duration) {
-  const { seconds, milliseconds, microseconds, nanoseconds } = duration.round({ largestUnit: "seconds" });
-  return [seconds, milliseconds, microseconds, nanoseconds].reduce((sum, part) => sum * 1000n + BigInt(part), 0n);
+function nanosecondsOf(value, field) {
+  try {
+    const given = Temporal.Duration.from(value);
+    const duration = given.with({ weeks: 0, days: given.weeks * 7 + given.days });
+    const { seconds, milliseconds, microseconds, nanoseconds } = duration.round({ largestUnit: "seconds" });
+    return [seconds, milliseconds, microseconds, nanoseconds].reduce((sum, part) => sum * 1000n + BigInt(part), 0n);
+  } catch (cause) {
+    throw new RangeError(`${field}: "${value}" is no duration without months and years; ${REMEDY}`, { cause });
+  }
 }
 
 module.exports = { durationForm };

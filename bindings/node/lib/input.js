@@ -28,7 +28,7 @@ class Input {
     if (column && kind) this.kinds.set(column, kind);
     const holder = kind && kind !== "map" ? undefined : column;
     if (isDate(value) && kind) return JSON.stringify(textOf(value, kind));
-    if (kind?.startsWith("duration") && typeof value === "number") value = formOf("Int64", kind)?.store(value);
+    if (kind?.startsWith("duration") && typeof value === "number") value = formOf("Int64", kind, column)?.store(value);
     // JavaScript prints 2 ** 60 with other last digits.
     if (Number.isInteger(value) && Math.abs(value) < 2 ** 64) return String(BigInt(value));
     if (typeof value === "bigint" || isUint8Array(value) || JSON.isRawJSON(value)) return stringify(value);

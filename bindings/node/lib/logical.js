@@ -46,16 +46,17 @@ const MAP = {
  * Returns the form of a field, or undefined if its values stay as they are stored.
  * @param {string} type such as `List(Text)`
  * @param {string | null | undefined} label
+ * @param {string} [field] its name, for errors
  * @returns {Form | undefined}
  */
-function formOf(type, label) {
+function formOf(type, label, field = "a duration") {
   if (!label || ["bytes(utf8)", "json(text)", "map(entries)"].includes(label)) return undefined;
   switch (label.split("(")[0]) {
     case "timestamp":
     case "date":
       return DATE;
     case "duration":
-      return durationForm(label);
+      return durationForm(label, field);
     case "bytes":
       return /\bData\b/.test(type) ? undefined : BYTES;
     case "json":

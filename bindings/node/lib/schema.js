@@ -48,7 +48,7 @@ class Schema {
     this.#json = json;
     this.#structs = JSON.parse(json);
     for (const member of this.#structs.flat()) {
-      member.form = formOf(member.type, member.label);
+      member.form = formOf(member.type, member.label, member.name);
       member.read = readerOf(member.type, member.form);
     }
   }

@@ -60,8 +60,13 @@ test("any duration bounds a range of durations, but a number does not", async (t
       assert.deepEqual(ids(state.index(name).range(from, to)), ids(expected), `${name} ${from} ${to}`);
     }
     assert.throws(() => state.index(name).range(1000), { name: "TypeError", message: /1000 has no unit/ });
-    assert.throws(() => state.index(name).range(Temporal.Duration.from("P1M")), RangeError);
+    for (const bound of [Temporal.Duration.from("P1M"), "P1Y", "1000"]) {
+      const message = new RegExp(`^${name}: "${bound}" is no duration without months.*PT30S`);
+      assert.throws(() => state.index(name).range(bound), { name: "RangeError", message });
+    }
   }
+  const weeks = (await ascending(t, { days: durations("s", [604_799, 604_800, 691_200]) })).index("days");
+  assert.deepEqual(ids(weeks.range("P1W", Temporal.Duration.from("P1W1D"))), [8]);
 });
 
 test("the values of Temporal are keys and bounds", async (t) => {

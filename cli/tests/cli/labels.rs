@@ -164,14 +164,41 @@ fn durations_of_iso_8601_get_the_unit_of_their_field() {
     sandbox.publish("1.csv", "id,wait\n1,PT1M30S\n", &options).succeeds();
     let change =
         |wait: &str| sandbox.change("--upsert", "2.jsonl", &format!(r#"{{"id":2,"wait":"{wait}"}}"#), &[]);
-    for (wait, count) in [("-PT0.25S", -250), ("P1W1DT1H", 694_800_000), ("0:00:07", 7000), ("12", 12)] {
+    for (wait, count) in [
+        ("-PT0.25S", -250),
+        ("P1W1DT1H", 694_800_000),
+        ("0:00:07", 7000),
+        ("12", 12),
+        ("PT-0.5S", -500),
+        ("PT-1H-30M", -5_400_000),
+        ("-PT-1M1S", 59_000),
+        ("PT1,5S", 1500),
+        ("P0Y0M1DT0H0M1S", 86_401_000),
+    ] {
         change(wait).succeeds();
         sandbox.exports(&format!("id,wait\n1,90000\n2,{count}\n"), &[]);
     }
-    for wait in ["PT0.0001S", "P1M", "P1Y", "PT", "PT1S1M", "PT-1S", "PT9223372036854776S", "soon"] {
+    for wait in
+        ["PT0.0001S", "P1M", "P1Y", "PT", "PT1S1M", "PT--1S", "P1Y-12M", "PT9223372036854776S", "soon"]
+    {
         change(wait).fails(3, &["2.jsonl:1", "wait", "duration(ms)", wait]);
     }
-    assert_eq!(ids(&sandbox, &["wait>PT1M"]), [1]);
+    assert_eq!(ids(&sandbox, &["wait>PT2M"]), [2]);
+    sandbox.run("find", &["wait>P1M"]).fails(2, &["duration(ms)", "without months"]);
+}
+
+#[test]
+fn a_duration_of_iso_8601_is_a_key() {
+    let sandbox = Sandbox::new();
+    let options = ["--type=Step", "--key=wait", "--column=wait=duration(ms)"];
+    sandbox.publish("1.csv", "wait,name\nPT1S,short\n\"PT1,5S\",middle\nPT1M,long\n", &options).succeeds();
+    for (command, key) in [("get", "PT1S"), ("get", "1000"), ("get", "0:00:01"), ("history", "PT1S")] {
+        assert!(sandbox.run(command, &[key]).succeeds().stdout.contains("short"), "{command} {key}");
+    }
+    sandbox.run("get", &["P1M"]).fails(3, &["wait", "duration(ms)", "without months"]);
+    sandbox.run("set", &["PT60S", "name=longest"]).succeeds();
+    sandbox.change("--delete", "keys.txt", "PT1S\n", &[]).succeeds();
+    sandbox.exports("wait,name\n1500,middle\n60000,longest\n", &[]);
 }
 
 #[test]
@@ -184,7 +211,7 @@ fn bytes_that_are_stored_as_base64_have_no_order() {
         sandbox.publish("1.csv", table, &["--type=Range", "--key=id", &columns[0], &columns[1]]).succeeds();
         sandbox
     };
-    let (text, advice) = (stored_as("bytes"), ["base64", "--column first=Data"]);
+    let (text, advice) = (stored_as("bytes"), ["base64", "--column first=Data", "--drop-type"]);
     for refused in [
         &question[..],
         &["--containing", "first=wAACBw=="],

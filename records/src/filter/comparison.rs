@@ -16,7 +16,7 @@ use super::path::Path;
 use super::route::{Route, Value};
 use super::spelling::advice_after_misfit;
 use super::{Condition, FilterError, Operator};
-use crate::ingest::{Fault, KeyParser, bytes_of_base64, cell_bits, plain_duration};
+use crate::ingest::{Fault, KeyParser, bytes_of_base64, cell_bits, expected_duration, plain_duration};
 
 /// Compares the values at a path with an operand.
 #[derive(Clone, Debug)]
@@ -147,11 +147,18 @@ impl Comparison {
         let label = path.text_label();
         let (ignores_case, has_plain_texts) =
             (condition.ignores_case(schema, record), path.has_plain_texts());
+        let misfit = |expected: String| FilterError::Misfit {
+            condition: condition.clone(),
+            value_type: path.type_name(),
+            expected: expected + &advice_after_misfit(schema, record, condition).unwrap_or_default(),
+        };
         let in_units = match (path.label(), &condition.value) {
-            (Some(Logical::Duration(unit)), Some(text)) => plain_duration(text, *unit),
+            (Some(Logical::Duration(unit)), Some(text)) if text.contains([':', 'P']) => {
+                let count = plain_duration(text, *unit).ok_or_else(|| misfit(expected_duration(*unit)))?;
+                Some(Condition { value: Some(count), ..condition.clone() })
+            }
             _ => None,
         };
-        let in_units = in_units.map(|count| Condition { value: Some(count), ..condition.clone() });
         let operand = match &condition.value {
             Some(text) if ignores_case && has_plain_texts => {
                 Ok(Operand::Bytes(fold_case(text).as_bytes().into()))
@@ -162,11 +169,7 @@ impl Comparison {
             }
             _ => Operand::new(schema, (&value_type, label.as_ref()), in_units.as_ref().unwrap_or(condition)),
         };
-        let operand = operand.map_err(|expected| FilterError::Misfit {
-            condition: condition.clone(),
-            value_type: path.type_name(),
-            expected: expected + &advice_after_misfit(schema, record, condition).unwrap_or_default(),
-        })?;
+        let operand = operand.map_err(misfit)?;
         let route = Route::new(path);
         let column_field = route.column_field(label.as_ref());
         let by_value = match (label, &operand) {

@@ -35,7 +35,7 @@ pub(crate) use rows::{
     plain_duration,
 };
 pub(crate) use values::encode::{
-    self, Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver_distinct,
+    self, Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver_distinct, expected_duration,
 };
 pub use values::encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
 pub(crate) use values::json_nulls::null_words;

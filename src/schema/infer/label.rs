@@ -174,7 +174,8 @@ impl Column<'_> {
         let Some(given) = self.given_label(shape, stored) else {
             let declared = self.declaration(shape);
             let Some(stored) = stored else {
-                let label = declared.and_then(|declared| declared.label.clone());
+                // A field of `Data` needs no label to hold bytes.
+                let label = declared.filter(|_| *value_type != Type::Data).and_then(|it| it.label.clone());
                 return Ok(label.filter(applies).map(|label| (label, LabelChange::Suggested)));
             };
             let wider = declared.and_then(Declared::meaning).and_then(|declared| stored.joined(&declared));

@@ -111,11 +111,12 @@ impl ApparentType {
     }
 }
 
-/// Explains why a column of bytes that is stored as `Text` has no ranges, and names the option that corrects it.
+/// Explains why a column of bytes that is stored as `Text` has no ranges, and names the options that correct it.
 #[must_use]
 pub fn base64_problem(column: &str) -> String {
     let option = option(column, "Data");
-    format!("{column} is stored as base64, which lacks the order of its bytes; publish with {option}")
+    let remedy = format!("publish all records with {option}, and with --drop-type for their type");
+    format!("{column} is stored as base64, which lacks the order of its bytes; {remedy}")
 }
 
 /// Returns `--column` as a shell takes it.

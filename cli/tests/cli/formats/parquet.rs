@@ -12,6 +12,19 @@ fn exports_have_all_values() {
     }
 }
 
+#[test]
+fn bytes_that_have_become_data_need_no_label() {
+    let sandbox = Sandbox::new();
+    sandbox
+        .publish("1.csv", "id,raw\n1,wAACAA==\n", &["--type=Net", "--key=id", "--column=raw=bytes"])
+        .succeeds();
+    let file = sandbox.folder().join("1.parquet").display().to_string();
+    sandbox.run("export", &["--out", &file]).succeeds();
+    sandbox.run("publish", &[&file, "--column=raw=Data", "--drop-type=Net"]).succeeds();
+    sandbox.run("find", &["raw>AA=="]).succeeds();
+    assert_eq!(sandbox.run("publish", &[&file]).succeeds().stderr, "");
+}
+
 /// Returns the labels in the schema of the dataset.
 fn labels(sandbox: &Sandbox) -> String {
     let schema = sandbox.run("schema", &[]).succeeds().stdout;

@@ -203,21 +203,33 @@ fn clock_duration(text: &str) -> Option<i128> {
     Some((unsigned(hours)? * 3600 + below_60(minutes)? * 60 + below_60(seconds)?) * SECOND_NANOSECONDS)
 }
 
-/// Returns the nanoseconds of a duration of ISO 8601. A day has 24 hours; months and years have no fixed length.
+/// Returns the nanoseconds of a duration of ISO 8601, whose parts may have their own signs, as in Java.
+///
+/// A day has 24 hours. Months and years have no fixed length, so they must be 0.
 fn iso_duration(text: &str) -> Option<i128> {
+    let signed = |sign: &str, number: i128| if sign.is_empty() { number } else { -number };
     let (sign, rest) = split_sign(text);
     let rest = rest.strip_prefix('P')?;
     let (mut halves, mut sum) = (<[&str; 2]>::from(rest.split_once('T').unwrap_or((rest, ""))), None);
-    for (half, letter, seconds) in
-        [(0, 'W', 604_800), (0, 'D', 86_400), (1, 'H', 3600), (1, 'M', 60), (1, 'S', 1)]
-    {
+    for (half, letter, seconds) in [
+        (0, 'Y', 0),
+        (0, 'M', 0),
+        (0, 'W', 604_800),
+        (0, 'D', 86_400),
+        (1, 'H', 3600),
+        (1, 'M', 60),
+        (1, 'S', 1),
+    ] {
         let Some((number, later)) = halves[half].split_once(letter) else { continue };
-        let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
+        let (sign, digits) = split_sign(number);
+        let (whole, fraction) = digits.split_once(['.', ',']).unwrap_or((digits, "0"));
         let fraction = unsigned(fraction)? * 10_i128.pow(9_usize.checked_sub(fraction.len())? as u32);
-        *sum.get_or_insert(0) += (unsigned(whole)? * SECOND_NANOSECONDS + fraction) * seconds;
+        let count =
+            Some(unsigned(whole)? * SECOND_NANOSECONDS + fraction).filter(|it| seconds > 0 || *it == 0)?;
+        *sum.get_or_insert(0) += signed(sign, count * seconds);
         halves[half] = later;
     }
-    sum.filter(|_| halves == ["", ""]).map(|sum: i128| if sign.is_empty() { sum } else { -sum })
+    sum.filter(|_| halves == ["", ""]).map(|sum| signed(sign, sum))
 }
 
 fn unsigned(digits: &str) -> Option<i128> {

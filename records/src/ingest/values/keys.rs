@@ -11,7 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use hollowcast::internal::wire::KeyPlan;
 use hollowcast::schema::{FieldKind, Logical, Schema, Type, TypeIndex};
 
-use super::encode::{bytes_of_base64, cell_value, misfit, plain_bits};
+use super::encode::{bytes_of_base64, cell_value, duration_bits, misfit, plain_bits};
 use super::observe::for_each_line;
 use crate::ingest::bytes::{Dialect, Fault, Format, InputError, RowCutter};
 use crate::ingest::rows::json_lines::Value;
@@ -158,8 +158,11 @@ impl KeyField {
     fn write(&self, cell: &str, bytes: &mut Vec<u8>) -> Result<(), Fault> {
         let within = |fault: Fault| fault.within(&self.name);
         if let Some(width) = self.width {
-            let bits = cell_bits(&self.value_type, &self.enumerants, cell).map_err(within)?;
-            bytes.extend_from_slice(&bits.to_le_bytes()[..width]);
+            let bits = match self.label {
+                Some(Logical::Duration(unit)) => duration_bits(&self.value_type, unit, cell),
+                _ => cell_bits(&self.value_type, &self.enumerants, cell),
+            };
+            bytes.extend_from_slice(&bits.map_err(within)?.to_le_bytes()[..width]);
             return Ok(());
         }
         let spelled = self.label.as_ref().and_then(|label| label.searched(cell).ok());

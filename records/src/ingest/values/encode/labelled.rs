@@ -9,10 +9,9 @@ use hollowcast::schema::{
 };
 
 use super::record::{RecordEncoder, Target, refused};
-use super::scalar::cell_value;
+use super::scalar::{cell_value, duration_bits};
 use crate::ingest::bytes::{Fault, shown};
 use crate::ingest::rows::json_lines::{Members, Value};
-use crate::ingest::rows::plain_duration;
 
 impl Target<'_> {
     /// Returns the bits of a value in a data field. A decimal may be a string, and must keep all its digits.
@@ -25,12 +24,8 @@ impl Target<'_> {
         label: Option<&Logical>,
         value: Value<'_>,
     ) -> Result<u64, Fault> {
-        if let (Some(label @ Logical::Duration(unit)), Value::Text(text)) = (label, value) {
-            let count = plain_duration(text, *unit);
-            return self.bits(value_type, Value::Text(count.as_deref().unwrap_or(text))).map_err(|_| {
-                let examples = "such as 90 or \"PT1M30S\", without months, years or a fraction of its unit";
-                Fault::value(format!("a value that fits {label}, {examples}"), shown(text))
-            });
+        if let (Some(Logical::Duration(unit)), Value::Text(text)) = (label, value) {
+            return duration_bits(value_type, *unit, text);
         }
         let (label, text) = match (label.filter(|label| label.is_decimal()), value) {
             (Some(label), Value::Text(text)) => (label, text),

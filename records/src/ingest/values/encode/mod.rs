@@ -39,9 +39,9 @@ use record::{RecordEncoder, Target};
 pub(crate) use restatement::Restatement;
 pub(crate) use restater::Restater;
 pub(super) use restater::{ChunkRestater, FileRestater};
-pub(crate) use scalar::bytes_of_base64;
 pub use scalar::number_bits;
-pub(super) use scalar::{cell_value, misfit, plain_bits};
+pub(crate) use scalar::{bytes_of_base64, expected_duration};
+pub(super) use scalar::{cell_value, duration_bits, misfit, plain_bits};
 
 use super::observe::for_each_line;
 use super::table::{Header, explain_row};

@@ -4,11 +4,12 @@ use std::borrow::Cow;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use hollowcast::schema::Type;
+use hollowcast::schema::{Logical, TimeUnit, Type};
 
 use super::record::Target;
 use crate::ingest::bytes::{Fault, shown};
 use crate::ingest::rows::json_lines::{Integer, Number, Value};
+use crate::ingest::rows::plain_duration;
 
 impl Target<'_> {
     /// Returns the bits of `value` in a data field of type `value_type`.
@@ -77,6 +78,20 @@ pub(in super::super) fn plain_bits(value_type: &Type, value: Value<'_>) -> Optio
             unreachable!("a data field holds no pointer")
         }
     }
+}
+
+/// Returns the bits of a duration, which is a count of `unit` or a text such as `PT1M30S`.
+pub(in super::super) fn duration_bits(value_type: &Type, unit: TimeUnit, text: &str) -> Result<u64, Fault> {
+    plain_bits(value_type, Value::Text(plain_duration(text, unit).as_deref().unwrap_or(text)))
+        .ok_or_else(|| Fault::value(expected_duration(unit), shown(text)))
+}
+
+/// Describes the durations that a field with `unit` takes.
+pub(crate) fn expected_duration(unit: TimeUnit) -> String {
+    let label = Logical::Duration(unit);
+    format!(
+        "a value that fits {label}, such as 90 or \"PT1M30S\", without months, years or a fraction of its unit"
+    )
 }
 
 /// Returns the error about a value that is not of `value_type`. `enumerants` are the names of an enum.
