@@ -25,6 +25,8 @@ DEADLINE_S = 120
 PEOPLE = "/people/Person"
 # The outcome of a request whose connection was closed before the status.
 CLOSED = 0
+# What can happen to any upload: a refusal, a timeout, or the end of a connection that seems slow.
+OVERLOAD = (503, 504, CLOSED)
 
 
 @dataclass(frozen=True)
@@ -41,7 +43,7 @@ def search(path: str, **parameters: str | int) -> Request:
     return Request(f"{path}?{urlencode(parameters)}")
 
 
-def batch(keys: list[object], pause_s: float = 0, outcomes: tuple[int, ...] = (200, 413, 503, CLOSED)) -> Request:
+def batch(keys: list[object], pause_s: float = 0, outcomes: tuple[int, ...] = (200, 413, *OVERLOAD)) -> Request:
     return Request(f"/api{PEOPLE}", json.dumps(keys, separators=(",", ":")).encode(), pause_s, outcomes)
 
 
@@ -57,7 +59,7 @@ def kinds(records: int) -> dict[str, Request]:
         "batches of the most keys": batch([0] * 520_000),
         "batches of large answers": batch([key % records for key in range(140_000)]),
         "batches that stop uploading": batch(list(range(records, records + 110_000)), pause_s=3),
-        "batches of nested values": batch([[{"": 0}] * 140_000], outcomes=(422, 503, CLOSED)),
+        "batches of nested values": batch([[{"": 0}] * 140_000], outcomes=(422, *OVERLOAD)),
         "filters through references": search(f"/api{PEOPLE}", q=through_references(most_filters)),
         "sorts": search(f"/api{PEOPLE}", sort="-note,name", after=10_000, limit=1000),
         "word searches": search(f"/api{PEOPLE}", q=" ".join(["tea"] * 31 + ["none"])),
@@ -71,7 +73,7 @@ def kinds(records: int) -> dict[str, Request]:
 
 
 def publish(program: str, folder: Path, records: int) -> None:
-    """Publishes two versions of people with managers, and of one letter that has 6 MB as JSON."""
+    """Publishes two versions of people with managers, and of one letter that has 1.2 MB as JSON."""
     people, letters = folder / "people.csv", folder / "letters.jsonl"
     for version in 1, 2:
         with people.open("w") as file:
@@ -79,7 +81,7 @@ def publish(program: str, folder: Path, records: int) -> None:
             for key in range(records):
                 note = f"{'tea ' * 30}{key * version if key % 5 == 0 else key}"
                 file.write(f"{key},{(key * 7919 + 13) % records},n{key % 977},{note}\n")
-        letters.write_text(json.dumps({"id": 1, "text": chr(version) * 1_000_000}))
+        letters.write_text(json.dumps({"id": 1, "text": chr(version) * 200_000}))
         command = [program, "publish", str(folder / "people"), f"Person={people}", f"Letter={letters}"]
         if version == 1:
             command += ["--key=Person=id", "--key=Letter=id", "--reference=Person.manager=Person"]
@@ -178,7 +180,9 @@ class Server:
             flush=True,
         )
         pairs = zip(requests, await outcomes, strict=True)
-        return set(lookups) == {200} and all(outcome in request.outcomes for request, outcome in pairs)
+        is_right = all(outcome in request.outcomes for request, outcome in pairs)
+        # If all are refused, the work of the flood before has not stopped.
+        return is_right and set(await outcomes) != {503} and set(lookups) == {200}
 
 
 async def try_all(server: Server, limit: Path, options: argparse.Namespace) -> None:

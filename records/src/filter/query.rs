@@ -4,6 +4,7 @@ mod packed;
 mod paging;
 
 use std::ops::Range;
+use std::sync::Weak;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Instant;
@@ -47,8 +48,8 @@ pub struct Query<'s> {
     /// Only matches after this position are kept. All records are after the empty one.
     after: Vec<u8>,
     limit: usize,
-    /// Tells whether a scan has to end.
-    is_over: Option<Box<dyn Fn() -> bool + Send + Sync + 's>>,
+    deadline: Option<Instant>,
+    asker: Option<&'s Weak<()>>,
 }
 
 /// The answer to a [`Query`].
@@ -104,7 +105,8 @@ impl<'s> Query<'s> {
             sort: Sort::by_key(schema, record),
             after: Vec::new(),
             limit: usize::MAX,
-            is_over: None,
+            deadline: None,
+            asker: None,
         };
         for condition in conditions {
             query.require(Comparison::following(state, record, condition)?);
@@ -169,7 +171,7 @@ impl<'s> Query<'s> {
 
     /// Ends a scan at this time. Each scan reads at least one part of the table.
     pub fn until(self, deadline: Instant) -> Self {
-        self.stop_if(move || Instant::now() >= deadline)
+        Self { deadline: Some(deadline), ..self }
     }
 
     /// Finds the matches, by key or by an index if that saves a scan.
@@ -248,9 +250,9 @@ impl<'s> Query<'s> {
     ) -> Result<(M, Option<usize>), WireError> {
         let mut parts = parts.skip(range.start).peekable();
         let (mut matches, mut done) = (M::default(), 0);
-        while done < range.len() && parts.peek().is_some() {
-            let size = match &self.is_over {
-                Some(is_over) if done > 0 && is_over() => break,
+        while done < range.len() && parts.peek().is_some() && !self.is_abandoned() {
+            let size = match self.deadline {
+                Some(deadline) if done > 0 && Instant::now() >= deadline => break,
                 // Rounds begin small, because the cost of a record is not known.
                 Some(_) => done.clamp(1, PARTS_PER_THREAD * rayon::current_num_threads()),
                 None => usize::MAX,
@@ -343,7 +345,7 @@ impl<'s> Query<'s> {
 
     #[inline(always)]
     fn holds(&self, row: Row<'s>, record: StructReader<'_>) -> Result<bool, WireError> {
-        if !self.holds_within(record) {
+        if !self.holds_within(record) || self.is_abandoned() {
             return Ok(false);
         }
         for comparison in &self.beyond_row {
@@ -352,6 +354,10 @@ impl<'s> Query<'s> {
             }
         }
         Ok(self.tests.iter().all(|test| test(row, record)))
+    }
+
+    fn is_abandoned(&self) -> bool {
+        self.asker.is_some_and(|asker| asker.strong_count() == 0)
     }
 
     fn merge(&self, mut left: Matches<'s>, right: Matches<'s>) -> Matches<'s> {
@@ -387,9 +393,9 @@ impl<'s> Query<'s> {
         self
     }
 
-    /// As [`Query::until`], for any reason to end a scan.
-    pub fn stop_if(self, is_over: impl Fn() -> bool + Send + Sync + 's) -> Self {
-        Self { is_over: Some(Box::new(is_over)), ..self }
+    /// Stops testing records as soon as `asker` has been dropped. The answer then lacks matches.
+    pub fn asked_by(self, asker: &'s Weak<()>) -> Self {
+        Self { asker: Some(asker), ..self }
     }
 
     /// As [`Query::find`], but on the calling thread and without any pool. Returns `None` unless the key or an

@@ -25,7 +25,7 @@ pub(super) async fn of(
     deadline: Instant,
 ) -> Result<RecordHistory, ReadError> {
     // Finds a wrong type or key without a request.
-    followed.current()?.record(type_name, key)?;
+    followed.current()?.parse_keys(type_name, [key].into_iter())?;
     let (memory, types) = (followed.memory.clone(), TypeFilter::only([type_name]));
     let options = HistoryOptions { memory, types, ..HistoryOptions::default() };
     let bytes = |schema: &Schema| {

@@ -119,7 +119,7 @@ impl<'v> Search<'v> {
             return self.finished(self.sorted(&query.limit(wanted), total)?);
         }
         let second_try = deadline.saturating_duration_since(Instant::now()) / SECOND_TRY_SHARE;
-        let query = self.until(query.limit(wanted), deadline);
+        let query = query.limit(wanted).until(deadline);
         match self.sorted(&query, total)? {
             listing if listing.matches.is_some() => Ok(listing),
             _ => self.hashed(&query, KeyHash(0), wanted, Instant::now() + second_try),

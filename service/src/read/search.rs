@@ -2,7 +2,6 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Instant;
 
 use hollowcast::internal::prelude::*;
 use hollowcast::state::{Row, Table};
@@ -134,13 +133,8 @@ impl<'v> Search<'v> {
         if let Some(named) = named {
             query = query.and(move |row| !is_same(named, row));
         }
-        Ok(Compiled { named, query: self.until(query.sort_by(&fields(&self.asked.sort)?)?, self.latest()) })
-    }
-
-    /// Ends the scans of a query at `deadline`, or with the request.
-    pub(super) fn until(&self, query: Query<'v>, deadline: Instant) -> Query<'v> {
-        let worker = self.worker;
-        query.stop_if(move || Instant::now() >= deadline || worker.check().is_err())
+        let query = query.sort_by(&fields(&self.asked.sort)?)?;
+        Ok(Compiled { named, query: query.until(self.latest()).asked_by(&self.worker.request) })
     }
 
     /// Returns the question for the records that contain an address, if the search is one and the type has ranges of them.

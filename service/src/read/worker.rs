@@ -27,7 +27,8 @@ pub(crate) struct Worker {
     bytes: usize,
     /// The memory that the job has asked for.
     needed: AtomicUsize,
-    request: Weak<()>,
+    /// Lives as long as somebody waits for the result.
+    pub(super) request: Weak<()>,
 }
 
 impl Worker {
