@@ -1,7 +1,6 @@
 package hollowcast
 
 import (
-	"encoding"
 	"encoding/json"
 	"net"
 	"net/netip"
@@ -63,7 +62,6 @@ func singleValue(value reflect.Value, typ *valueType) (any, error) {
 		return singleValue(value.Elem(), typ)
 	}
 	form := scalar.Of(value.Type())
-	marshaler, hasText := value.Addr().Interface().(encoding.TextMarshaler)
 	switch {
 	case typ.label == "json":
 		text, err := exactjson.Marshal(value.Addr().Interface())
@@ -75,9 +73,9 @@ func singleValue(value reflect.Value, typ *valueType) (any, error) {
 		return unescapeJSON.Replace(string(text)), err
 	case form != nil && form.Valid != nil && !value.FieldByIndex(form.Valid.Index).Bool():
 		return nil, nil
-	case hasText && (form == nil || typ.kind == kindText && typ.label == ""):
-		text, err := marshaler.MarshalText()
-		return parsedAs(string(text), typ.label), err
+	case jsonfields.WritesText(value.Type()) && (form == nil || typ.kind == kindText && typ.label == ""):
+		text, err := jsonfields.Text(value.Addr().Interface())
+		return parsedAs(text, typ.label), err
 	case form != nil && form.Content != nil:
 		return singleValue(value.FieldByIndex(form.Content.Index), typ)
 	case form != nil:

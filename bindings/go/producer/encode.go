@@ -3,7 +3,6 @@ package producer
 import (
 	"bytes"
 	"cmp"
-	"encoding"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -139,8 +138,8 @@ func clock(out *output, value reflect.Value) error {
 }
 
 func marshalText(out *output, value reflect.Value) error {
-	text, err := value.Addr().Interface().(encoding.TextMarshaler).MarshalText()
-	return cmp.Or(err, out.text(string(text)))
+	text, err := jsonfields.Text(value.Addr().Interface())
+	return cmp.Or(err, out.text(text))
 }
 
 func bareUUID(out *output, value reflect.Value) error {
@@ -208,7 +207,7 @@ func list(element encoder) encoder {
 // keyText returns the encoder for the keys of a map, or nil if encoding/json has none.
 func keyText(typ reflect.Type) encoder {
 	switch kind := typ.Kind(); {
-	case kind != reflect.String && jsonfields.Implements[encoding.TextMarshaler](typ):
+	case kind != reflect.String && jsonfields.WritesText(typ):
 		return marshalText
 	case kind == reflect.String:
 		return plain[kind].encode

@@ -134,7 +134,7 @@ func TestUnmarshalJSONGetsWhatItExpects(t *testing.T) {
 
 func TestWhatCannotBeReadBackIsRefused(t *testing.T) {
 	url := filepath.Join(t.TempDir(), "dataset")
-	for _, option := range []producer.Option{holding(writeOnly(1)), holding[fmt.Stringer](time.Second), holding(map[writeOnly]int{1: 1}), holding(readOnly(1))} {
+	for _, option := range []producer.Option{holding[fmt.Stringer](time.Second), holding(readOnly(1))} {
 		_, err := publish(t, url, option)
 		fails(t, err, hollowcast.ErrInvalid, "Value: it cannot be read back")
 	}
@@ -143,7 +143,9 @@ func TestWhatCannotBeReadBackIsRefused(t *testing.T) {
 		Value writeOnly `hollowcast:"text"`
 	}
 	succeeds(t, url, producer.All([]holder{{1, 1}}))
-	_, err := publish(t, url, holding(writeOnly(1)))
+	_, err := publish(t, url, holding(map[writeOnly]int{1: 1}))
+	fails(t, err, hollowcast.ErrInvalid, `hollowcast:"include" to publish its value`)
+	_, err = publish(t, url, holding[fmt.Stringer](time.Second))
 	fails(t, err, hollowcast.ErrInvalid, "Value: it cannot be read back")
 }
 

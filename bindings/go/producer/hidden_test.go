@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -106,6 +107,44 @@ type maskedString string
 
 func (maskedString) MarshalText() ([]byte, error) { return []byte("***"), nil }
 
+type maskedSalary int
+
+func (maskedSalary) MarshalText() ([]byte, error) { return []byte("hidden"), nil }
+
+type appendedMask string
+
+func (appendedMask) AppendText(text []byte) ([]byte, error) { return append(text, "***"...), nil }
+
+type appendedRecord struct {
+	ID  int `hollowcast:"key"`
+	Pin string
+}
+
+func (appendedRecord) AppendText(text []byte) ([]byte, error) { return append(text, "user"...), nil }
+
+// code has AppendText in place of MarshalText.
+type code struct{ letters string }
+
+func (c code) AppendText(text []byte) ([]byte, error) { return append(text, c.letters...), nil }
+
+func (c *code) UnmarshalText(text []byte) error {
+	c.letters = string(text)
+	return nil
+}
+
+// maskedAddress inherits a MarshalText, which encoding/json does not call.
+type maskedAddress struct{ netip.Addr }
+
+func (maskedAddress) AppendText(text []byte) ([]byte, error) { return append(text, "***"...), nil }
+
+type credential struct{ Password string }
+
+func (*credential) MarshalJSON() ([]byte, error) { return stars, nil }
+
+type tick bool
+
+func (tick) MarshalText() ([]byte, error) { return []byte("x"), nil }
+
 func TestARecordWithASerializerIsRefusedWhateverItsValues(t *testing.T) {
 	url := filepath.Join(t.TempDir(), "dataset")
 	for _, option := range []producer.Option{
@@ -116,6 +155,8 @@ func TestARecordWithASerializerIsRefusedWhateverItsValues(t *testing.T) {
 		fails(t, err, hollowcast.ErrInvalid, "may hide these fields, but they would reach all consumers: Value;")
 	}
 	_, err := publish(t, url, producer.All([]labelled{{1, secret}}))
+	fails(t, err, hollowcast.ErrInvalid, "consumers: Pin; give each the tag")
+	_, err = publish(t, url, producer.All([]appendedRecord{{1, secret}}))
 	fails(t, err, hollowcast.ErrInvalid, "consumers: Pin; give each the tag")
 }
 
@@ -133,13 +174,16 @@ func TestAValueWithASerializerIsRefusedWhateverItIs(t *testing.T) {
 		"key":      producer.All([]keyed{{secret}}),
 		"string":   holding(maskedString(secret)),
 		"amount":   holding(maskedAmount(47)),
+		"salary":   holding(maskedSalary(4711)),
+		"appended": holding(appendedMask(secret)),
+		"map key":  holding(map[maskedString]int{secret: 1}),
 		"rating":   holding(rating(4.5)),
 		"struct":   holding([]login{}),
 		"included": producer.All([]user[maskedNull]{{1, maskedNull{valid}}}),
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := publish(t, filepath.Join(t.TempDir(), "dataset"), option, producer.IncludeFields[user[maskedNull]]())
-			fails(t, err, hollowcast.ErrInvalid, "would reach all consumers, but the MarshalJSON or MarshalText of producer_test.")
+			fails(t, err, hollowcast.ErrInvalid, "would reach all consumers, but a serializer of producer_test.")
 			equal(t, strings.Contains(err.Error(), ".Value") && !strings.Contains(err.Error(), secret), true)
 		})
 	}
@@ -153,12 +197,13 @@ func stored(t *testing.T, typeName string, key any, options ...producer.Option) 
 
 func TestTheSerializerOfATimeABoolOrAnEnumOnlyFormats(t *testing.T) {
 	type review struct {
-		Grade grade     `hollowcast:"key"`
-		Day   dottedDay `hollowcast:"date"`
-		IsNew yesOrNo
+		Grade  grade     `hollowcast:"key"`
+		Day    dottedDay `hollowcast:"date"`
+		IsNew  yesOrNo
+		IsRead tick
 	}
-	given := review{1, dottedDay{sql.NullTime{Time: time.Unix(86400, 0).UTC(), Valid: true}}, yesOrNo{sql.NullBool{Bool: true, Valid: true}}}
-	equal(t, stored(t, "Review", "good", producer.All([]review{given})), `{"Day":"1970-01-02","Grade":"good","IsNew":true}`)
+	given := review{1, dottedDay{sql.NullTime{Time: time.Unix(86400, 0).UTC(), Valid: true}}, yesOrNo{sql.NullBool{Bool: true, Valid: true}}, true}
+	equal(t, stored(t, "Review", "good", producer.All([]review{given})), `{"Day":"1970-01-02","Grade":"good","IsNew":true,"IsRead":true}`)
 }
 
 // account has a serializer, and a tag on each field.
@@ -195,4 +240,26 @@ func TestATagChoosesBetweenTheValueAndItsMask(t *testing.T) {
 		Absent maskedText `json:"-"`
 	}
 	equal(t, stored(t, "Card", 1, producer.All([]card{{1, secret, secret, secret}})), `{"ID":1,"Masked":"11","Whole":"4711"}`)
+}
+
+func TestJSONIsStoredWithTheMasksThatEncodingJSONSkips(t *testing.T) {
+	type vault struct {
+		ID     int                   `hollowcast:"key"`
+		Any    any                   `hollowcast:"json"`
+		Grades map[grade]grade       `hollowcast:"json"`
+		Keys   map[maskedString]int  `hollowcast:"json"`
+		Map    map[string]credential `hollowcast:"json"`
+	}
+	given := vault{1, credential{secret}, map[grade]grade{1: 1}, map[maskedString]int{secret: 2}, map[string]credential{"a": {secret}}}
+	equal(t, stored(t, "Vault", 1, producer.All([]vault{given})),
+		`{"Any":"***","Grades":{"good":1},"ID":1,"Keys":{"***":2},"Map":{"a":"***"}}`)
+}
+
+func TestAppendTextCountsAsMarshalText(t *testing.T) {
+	type country struct {
+		Code code `hollowcast:"key"`
+	}
+	equal(t, stored(t, "Country", code{"fr"}, producer.All([]country{{code{"fr"}}})), `{"Code":"fr"}`)
+	_, err := publish(t, filepath.Join(t.TempDir(), "dataset"), holding(maskedAddress{netip.MustParseAddr("10.0.0.1")}))
+	fails(t, err, hollowcast.ErrInvalid, "its AppendText and MarshalText differ")
 }

@@ -118,14 +118,9 @@ func isPlainJSON(value reflect.Value, depth int) bool {
 	}
 }
 
-// readsItself tells whether Decode calls a method of a type.
-func readsItself(typ reflect.Type) bool {
-	return jsonfields.ReadsJSON(typ) || jsonfields.Implements[encoding.TextUnmarshaler](typ)
-}
-
 // mapKeys returns the encoder for the keys of a map. Those with methods for text are read back.
 func mapKeys(typ reflect.Type, at place) encoder {
-	if jsonfields.Implements[encoding.TextUnmarshaler](typ) || jsonfields.Implements[encoding.TextMarshaler](typ) {
+	if jsonfields.Implements[encoding.TextUnmarshaler](typ) || jsonfields.WritesText(typ) {
 		return readBack(keyText(typ), typ, at, false)
 	}
 	return keyText(typ)

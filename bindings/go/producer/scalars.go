@@ -2,7 +2,6 @@ package producer
 
 import (
 	"cmp"
-	"encoding"
 	"fmt"
 	"math/big"
 	"reflect"
@@ -15,7 +14,7 @@ import (
 
 // writesText tells whether a type without a form is stored by MarshalText, rather than as JSON or by its structure.
 func writesText(typ reflect.Type, at place) bool {
-	return jsonfields.Implements[encoding.TextMarshaler](typ) && at.label != "json" &&
+	return jsonfields.WritesText(typ) && at.label != "json" &&
 		(at.label != "" || at.isKey || at.isText || !jsonfields.WritesJSON(typ))
 }
 
@@ -71,7 +70,7 @@ func checkedGetter(form *scalar.Form, typ reflect.Type, at place) getter {
 		return form.Get
 	}
 	remedy := "make Scan accept what Value returns"
-	if jsonfields.Implements[encoding.TextMarshaler](typ) {
+	if jsonfields.WritesText(typ) {
 		remedy = `correct its MarshalText and UnmarshalText, or store the text as it is with the tag hollowcast:"text"`
 	}
 	back, isPlain := reflect.New(typ).Elem(), plain[typ.Kind()].encode != nil

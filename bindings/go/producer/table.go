@@ -254,7 +254,7 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		}
 	}
 	switch kind := typ.Kind(); {
-	case isMasked && t.includes(typ, at):
+	case isMasked && (t.includes(typ, at) || kind == reflect.Bool):
 	case writesText(typ, at):
 		return text("", readBack(marshalText, typ, at, false))
 	case kind == reflect.Interface || jsonfields.IsMarshaler(typ) || at.label == "json":
@@ -267,6 +267,11 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		element, err := t.shape(typ.Elem(), at.within("[]"))
 		return shape{stored: "List(" + element.stored + ")", label: element.label, encode: nullable(list(element.encode))}, err
 	case kind == reflect.Map && keyText(typ.Key()) != nil:
+		if isWriteOnly(typ.Key()) {
+			if err := t.refuseHiddenValue(typ.Key(), at); err != nil {
+				return shape{}, err
+			}
+		}
 		name := t.nested(at.column[strings.LastIndexByte(at.column, '.')+1:] + "Entry")
 		value, err := t.shape(typ.Elem(), at.within("[].value"))
 		t.lines += "struct " + name + "\nfield key Text optional\n" + value.line("value", tag{references: at.references})
@@ -277,7 +282,7 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		return t.structure(typ, fieldsOf(typ), t.nested(typ.Name()), at)
 	case plain[kind].encode != nil && strings.HasPrefix(t.expected[at.column], "duration(") && at.label != t.expected[at.column]:
 		return shape{}, invalid("%s.%s is a %v, but the generated code has %s; use a time.Duration, or state that unit in the tag hollowcast", t.name, at.column, typ, t.expected[at.column])
-	case plain[kind].encode != nil && readsItself(typ):
+	case plain[kind].encode != nil && jsonfields.ReadsItself(typ):
 		return shape{stored: plain[kind].stored, label: at.label, encode: readBack(plain[kind].encode, typ, at, false)}, nil
 	case plain[kind].encode != nil:
 		return shape{stored: plain[kind].stored, label: at.label, encode: plain[kind].encode}, nil

@@ -3,6 +3,7 @@ package exactjson
 
 import (
 	"bytes"
+	"encoding"
 	"encoding/json"
 	"encoding/json/jsontext"
 	jsonv2 "encoding/json/v2"
@@ -17,14 +18,30 @@ import (
 // ErrNoUTF8 is the error for a string that JSON cannot hold.
 var ErrNoUTF8 = errors.New("a string is not valid UTF-8; use []byte for other bytes")
 
-// Marshal is like [json.Marshal], but returns [ErrNoUTF8] in place of a replacement character.
+// The legacy semantics would skip the mask of a pointer type within a map or an interface.
+var options = jsonv2.JoinOptions(json.DefaultOptionsV1(), json.CallMethodsWithLegacySemantics(false),
+	jsonv2.WithMarshalers(jsonv2.JoinMarshalers(
+		jsonv2.MarshalToFunc(readableKey[json.Marshaler]), jsonv2.MarshalToFunc(readableKey[jsonv2.MarshalerTo]),
+		jsonv2.MarshalToFunc(readableKey[encoding.TextMarshaler]), jsonv2.MarshalToFunc(readableKey[encoding.TextAppender]))))
+
+// readableKey writes the key of a map as [json.Unmarshal] expects it, unless its type only writes, as a mask does.
+func readableKey[I any](out *jsontext.Encoder, pointer I) error {
+	kind, length := out.StackIndex(out.StackDepth())
+	if kind != '{' || length%2 == 1 || !jsonfields.ReadsItself(reflect.TypeOf(pointer).Elem()) {
+		return errors.ErrUnsupported
+	}
+	return jsonv2.MarshalEncode(out, pointer, json.CallMethodsWithLegacySemantics(true), jsonv2.WithMarshalers(nil))
+}
+
+// Marshal is like [json.Marshal], but also calls the methods of values that aren't addressable, and returns [ErrNoUTF8]
+// in place of a replacement character.
 func Marshal(value any) ([]byte, error) {
-	text, err := jsonv2.Marshal(value, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false))
+	text, err := jsonv2.Marshal(value, options, jsontext.AllowInvalidUTF8(false))
 	if err == nil {
 		return text, nil
 	}
 	// That error is not exported, so only a second try tells it from others.
-	if _, err = json.Marshal(value); err == nil {
+	if _, err = jsonv2.Marshal(value, options); err == nil {
 		err = ErrNoUTF8
 	}
 	return nil, err

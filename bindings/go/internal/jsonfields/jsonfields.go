@@ -6,6 +6,7 @@ import (
 	"encoding"
 	"encoding/json"
 	jsonv2 "encoding/json/v2"
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -93,7 +94,35 @@ func Implements[I any](typ reflect.Type) bool {
 
 // IsMarshaler tells whether encoding/json lets a type write itself.
 func IsMarshaler(typ reflect.Type) bool {
-	return WritesJSON(typ) || Implements[encoding.TextMarshaler](typ)
+	return WritesJSON(typ) || WritesText(typ)
+}
+
+// WritesText tells whether a type has a method that writes it as a text.
+func WritesText(typ reflect.Type) bool {
+	return Implements[encoding.TextMarshaler](typ) || Implements[encoding.TextAppender](typ)
+}
+
+// Text returns what the value behind a pointer writes, if its type [WritesText].
+func Text(pointer any) (string, error) {
+	marshaler, marshals := pointer.(encoding.TextMarshaler)
+	appender, appends := pointer.(encoding.TextAppender)
+	if !marshals {
+		text, err := appender.AppendText(nil)
+		return string(text), err
+	}
+	text, err := marshaler.MarshalText()
+	// Without MarshalJSON, encoding/json calls AppendText, which may mask what MarshalText shows.
+	if _, hasJSON := pointer.(json.Marshaler); err == nil && appends && !hasJSON {
+		if shown, err := appender.AppendText(nil); err != nil || !slices.Equal(shown, text) {
+			return "", errors.New(`its AppendText and MarshalText differ; make them agree, or use the tag hollowcast:"json"`)
+		}
+	}
+	return string(text), err
+}
+
+// ReadsItself tells whether encoding/json lets a type read itself.
+func ReadsItself(typ reflect.Type) bool {
+	return ReadsJSON(typ) || Implements[encoding.TextUnmarshaler](typ)
 }
 
 // WritesJSON tells whether a type has a method that writes its JSON. A [json.Number] counts as a plain text.

@@ -43,10 +43,7 @@ var (
 		func(pointer, value any) error { return pointer.(scanner).Scan(value) },
 	}
 	textMethods = methods{
-		func(pointer any) (any, error) {
-			text, err := pointer.(encoding.TextMarshaler).MarshalText()
-			return string(text), err
-		},
+		func(pointer any) (any, error) { return jsonfields.Text(pointer) },
 		func(pointer, value any) error {
 			text, _ := value.(string)
 			if moment, ok := value.(time.Time); ok {

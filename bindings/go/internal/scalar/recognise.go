@@ -59,7 +59,7 @@ func recognise(typ reflect.Type) *Form {
 			return form
 		}
 		return wrapper
-	case jsonfields.Implements[encoding.TextMarshaler](typ):
+	case jsonfields.WritesText(typ):
 		if !jsonfields.Implements[encoding.TextUnmarshaler](typ) {
 			return nil
 		}
@@ -201,10 +201,9 @@ func TextOfOne(typ reflect.Type) string {
 	pointer := reflect.New(typ)
 	pointer.Elem().Set(reflect.ValueOf(1).Convert(typ))
 	var text string
-	succeeds(func() error {
-		if own, ok := pointer.Interface().(encoding.TextMarshaler); ok {
-			written, err := own.MarshalText()
-			text = string(written)
+	succeeds(func() (err error) {
+		if jsonfields.WritesText(typ) {
+			text, err = jsonfields.Text(pointer.Interface())
 			return err
 		}
 		written, _ := json.Marshal(pointer.Interface())
