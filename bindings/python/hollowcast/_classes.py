@@ -150,6 +150,12 @@ def _is_model(cls: Any) -> bool:
     return hasattr(cls, "__pydantic_root_model__") and not cls.__pydantic_root_model__
 
 
+def is_pydantic(cls: Any) -> bool:
+    """A plain dataclass that extends one of pydantic inherits its attributes, but has other fields."""
+    owner = next((base for base in cls.__mro__ if "__dataclass_fields__" in vars(base)), cls)
+    return _is_model(cls) or "__pydantic_fields__" in vars(owner)
+
+
 @functools.lru_cache(CACHED_CLASSES)
 def members_of(cls: Any, is_read: bool = False) -> tuple[Member, ...]:
     """Returns the fields that the constructor takes. Raises `InvalidError` for one that cannot be stored.
@@ -159,8 +165,7 @@ def members_of(cls: Any, is_read: bool = False) -> tuple[Member, ...]:
     if not is_record_class(cls):
         raise InvalidError(f"expected a dataclass or a model of pydantic 2, found {cls!r}")
     try:
-        is_pydantic = _is_model(cls) or hasattr(cls, "__pydantic_fields__")
-        return tuple(_pydantic_members(cls, is_read) if is_pydantic else _dataclass_members(cls, is_read))
+        return tuple((_pydantic_members if is_pydantic(cls) else _dataclass_members)(cls, is_read))
     except NameError as error:
         advice = "define or import that name at the top level of the module"
         raise InvalidError(f"cannot resolve the annotations of {cls.__name__}: {error}; {advice}") from None

@@ -131,8 +131,8 @@ def publish(
             has renamed `price`, or `{"Item=price": "net"}` for one type. Pass it with each version.
         include: Columns to publish although the dataset remembers that `hollowcast publish --omit` has
             left them out.
-        include_fields: Classes whose fields are all published although their `model_serializer` may hide some.
-            A field with a serializer of its own still needs `Include`.
+        include_fields: Classes whose fields are all published although their `model_serializer` or `model_dump`
+            may hide some. A field with a serializer of its own still needs `Include`.
         references: Fields that hold keys of a type: `{"Product.brand": "Brand"}`. The dataset keeps them.
         drop_types: Types to remove. A type that has a frame is replaced, with its fields and its key.
         min_count: Refuses fewer records: `100` for each type, or `{"Airport": 100}`.

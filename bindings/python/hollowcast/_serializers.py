@@ -4,11 +4,12 @@ A record is stored by its fields, without its serializers. Types decide, since n
 """
 
 import sys
+import types
 import typing
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from typing import Any
 
-from ._classes import Member, annotation_of, members_of
+from ._classes import Member, annotation_of, is_pydantic, members_of
 from ._errors import InvalidError
 
 # A part of a core schema of pydantic.
@@ -18,6 +19,7 @@ type Node = dict[str, Any]
 _FORMATTED = ("timestamp", "datetime", "date", "time", "duration", "timedelta", "bool", "enum")
 _CLASSES = ("model", "dataclass")
 _FIELDS = ("model-fields", "dataclass-args")
+_DUMPING_METHODS = {"model_dump", "model_dump_json", "dict", "json"}
 # The keys of a node that don't describe the value that is written.
 _OTHER_KEYS = ("default", "definitions", "json_schema_input_schema", "metadata", "return_schema")
 
@@ -45,7 +47,7 @@ class Serializers:
     def check(self, cls: type) -> None:
         """Raises `InvalidError` if a serializer may hide a published field."""
         outline = self._outline(cls)
-        if any(map(_own_serializer, outline)) and cls not in self._included:
+        if (any(map(_own_serializer, outline)) or _overrides_dump(cls)) and cls not in self._included:
             hidden = [each.attribute for each in _unmarked(cls) if (cls, each.name) not in self.keys]
             _refuse(cls, hidden, f", or pass include_fields=[{cls.__name__}] to publish all")
         for node in outline:
@@ -65,12 +67,20 @@ class Serializers:
             if (function := self._field_serializer(node)) and not self._is_formatted(member, node)
         ]
 
-        def hides(node: Node) -> bool:
-            # Only pydantic's own classes can exclude a field from the dataset.
-            is_excluded = node.get("serialization_exclude") or node.get("serialization_exclude_if")
-            return bool(is_excluded) or self._field_serializer(node) in masks
-
-        _refuse(cls, [each.attribute for each in _unmarked(cls) if any(map(hides, nodes[each]))], "")
+        for member in _unmarked(cls):
+            if any(
+                node.get("serialization_exclude") or node.get("serialization_exclude_if")
+                for node in nodes[member]
+            ):
+                raise InvalidError(
+                    f"{cls.__name__}.{member.attribute} is excluded, but would reach all consumers, because a plain "
+                    "dataclass publishes all its fields: to leave it out, use pydantic.dataclasses.dataclass; to "
+                    "publish it, annotate it as Annotated[..., hollowcast.Include]"
+                )
+        hidden = [
+            each for each in _unmarked(cls) if any(self._field_serializer(it) in masks for it in nodes[each])
+        ]
+        _refuse(cls, [each.attribute for each in hidden], "")
         # A plain dataclass gets the `json_encoders` of the model around it.
         for node in (node for member in _unmarked(cls) for node in nodes[member]):
             if node.get("type") == "dataclass" and node["cls"] not in (*outer, cls):
@@ -93,11 +103,23 @@ class Serializers:
 
     def _outline(self, cls: type) -> list[Node]:
         """Returns the nodes that stand for a whole class."""
-        try:
-            schema = dict(sys.modules["pydantic"].TypeAdapter(cls).core_schema)
-        except Exception:  # noqa: BLE001
-            # The program has no pydantic, or pydantic cannot write this dataclass.
+        if not (pydantic := sys.modules.get("pydantic")):
             return []
+        try:
+            # Only a type around a class takes settings. A field that isn't stored may have any type.
+            adapter = pydantic.TypeAdapter(
+                types.GenericAlias(list, cls), config={"arbitrary_types_allowed": True}
+            )
+            adapter.rebuild()
+            schema = dict(adapter.core_schema)
+        except Exception as error:  # noqa: BLE001
+            if not _uses_pydantic(cls):
+                return []
+            problem = str(error).partition("\n")[0]
+            raise InvalidError(
+                f"pydantic cannot describe {cls.__name__}, so the fields that it hides are unknown: {problem}; "
+                "correct that, for example by an import at the top level of the module"
+            ) from None
         return list(self._nodes(schema))
 
     def _nodes(self, schema: object) -> Iterator[Node]:
@@ -120,24 +142,52 @@ def _own_serializer(node: Node) -> object:
     return None if str(getattr(function, "__module__", "")).startswith("pydantic.") else function
 
 
-def _unmarked(cls: Any) -> list[Member]:
+def _overrides_dump(cls: type) -> bool:
+    """Such a method of a model is a serializer of the whole record. Those of SQLModel only pass their arguments on."""
+    own = [base for base in cls.__mro__ if not base.__module__.startswith(("pydantic.", "sqlmodel."))]
+    return hasattr(cls, "model_fields") and any(_DUMPING_METHODS & vars(base).keys() for base in own)
+
+
+def _uses_pydantic(cls: type) -> bool:
+    """Tells whether a class has any setting, decorator, default or mark of pydantic."""
+
+    def is_pydantics(value: object) -> bool:
+        kind = type(value)
+        is_mark = kind.__module__.startswith("pydantic.") or hasattr(kind, "__get_pydantic_core_schema__")
+        # A nested model is checked by itself.
+        return is_mark and not isinstance(value, type)
+
+    attributes = [each for base in cls.__mro__ for each in vars(base).items()]
+    return any(name.startswith("__pydantic") or is_pydantics(value) for name, value in attributes) or any(
+        _has_mark(_annotation(cls, each), is_pydantics) for each in members_of(cls)
+    )
+
+
+def _unmarked(cls: type) -> list[Member]:
     """Returns the published fields without `Include`."""
 
-    def annotation(name: str) -> object:
-        if field := getattr(cls, "__pydantic_fields__", {}).get(name):
-            return field.rebuild_annotation()
-        return annotation_of(cls, cls.__dataclass_fields__[name], has_marks=True)
+    def is_include(value: object) -> bool:
+        return value is Include or isinstance(value, Include)
 
     return [
-        each for each in members_of(cls) if each.is_published and not _has_mark(annotation(each.attribute))
+        each
+        for each in members_of(cls)
+        if each.is_published and not _has_mark(_annotation(cls, each), is_include)
     ]
 
 
-def _has_mark(annotation: Any) -> bool:
+def _annotation(cls: Any, member: Member) -> object:
+    if is_pydantic(cls):
+        return cls.__pydantic_fields__[member.attribute].rebuild_annotation()
+    field = cls.__dataclass_fields__[member.attribute]
+    # A default may be a `Field` of pydantic.
+    return typing.Annotated[annotation_of(cls, field, has_marks=True), field.default]
+
+
+def _has_mark(annotation: Any, is_mark: Callable[[object], bool]) -> bool:
     if isinstance(annotation, typing.TypeAliasType):
-        return _has_mark(annotation.__value__)
-    is_mark = annotation is Include or isinstance(annotation, Include)
-    return is_mark or any(map(_has_mark, typing.get_args(annotation)))
+        return _has_mark(annotation.__value__, is_mark)
+    return is_mark(annotation) or any(_has_mark(each, is_mark) for each in typing.get_args(annotation))
 
 
 def _refuse(cls: type, fields: list[str], further_remedy: str) -> None:

@@ -1,13 +1,14 @@
 """A field under a serializer of the program reaches consumers only if the program includes it."""
 
 import dataclasses
+import threading
 from collections.abc import Mapping, Sequence
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from enum import Enum
 from ipaddress import IPv4Network
 from pathlib import Path
-from typing import Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any
 from uuid import UUID
 
 import pydantic
@@ -17,7 +18,11 @@ from pydantic import BaseModel, Field, PlainSerializer, create_model, field_seri
 import hollowcast
 from hollowcast import Include, InvalidError
 
+if TYPE_CHECKING:
+    import asyncio
+
 Masked = Annotated[str, PlainSerializer(lambda _: "***")]
+EXCLUDED = "^Item.value is excluded, .*pydantic.dataclasses.dataclass.*Include"
 
 
 class Grade(Enum):
@@ -178,7 +183,77 @@ def test_an_exclusion_in_a_plain_dataclass_is_not_ignored():
         id: int
         value: Annotated[str, Field(exclude=True)]
 
-    assert_refused(Item(1, "secret"))
+    with pytest.raises(InvalidError, match=EXCLUDED):
+        hollowcast.publish("items", [Item(1, "secret")], key="id")
+
+
+@pytest.mark.parametrize(
+    ("annotation", "problem"),
+    [(Masked, "may hide Item.value"), (Annotated[str, Field(exclude=True)], EXCLUDED)],
+)
+def test_a_field_that_pydantic_cannot_describe_does_not_end_the_check(annotation, problem):
+    @dataclasses.dataclass
+    class Item:
+        id: int
+        value: annotation
+        done: threading.Event = dataclasses.field(init=False, default_factory=threading.Event)
+
+    @dataclasses.dataclass
+    class Task(Item):
+        loop: asyncio.EventLoop | None = dataclasses.field(init=False, default=None)
+
+    with pytest.raises(InvalidError, match=problem):
+        hollowcast.publish("items", [Item(1, "secret")], key="id")
+    with pytest.raises(InvalidError, match="cannot describe Task.*asyncio"):
+        hollowcast.publish("items", [Task(1, "secret")], key="id")
+
+
+def test_a_dataclass_without_marks_need_not_suit_pydantic():
+    @dataclasses.dataclass
+    class Task:
+        id: int
+        owner: Owner
+        loop: asyncio.EventLoop | None = dataclasses.field(init=False, default=None)
+
+    assert_published(Task(1, Owner(id=7, mail="open")))
+
+
+def test_a_plain_dataclass_that_extends_one_of_pydantic_has_the_fields_of_both():
+    @pydantic.dataclasses.dataclass
+    class Base:
+        id: int
+
+    @pydantic.dataclasses.dataclass
+    class Login(Base):
+        value: str = Field(exclude=True)
+
+    @dataclasses.dataclass
+    class Item(Login):
+        price: int = 0
+
+    @dataclasses.dataclass
+    class Card(Base):
+        value: Masked
+
+    @dataclasses.dataclass
+    class Offer(Base):
+        price: int = 0
+
+    with pytest.raises(InvalidError, match=EXCLUDED):
+        hollowcast.publish("items", [Item(1, "secret")], key="id")
+    assert_refused(Card(1, "secret"), "Card.value")
+    assert_published(Offer(1, 5))
+
+
+@pytest.mark.parametrize("method", ["model_dump", "model_dump_json", "dict", "json"])
+def test_an_overridden_dump_is_a_serializer_of_the_model(method):
+    def without_value(self):
+        return getattr(BaseModel, method)(self, exclude={"value"})
+
+    base = type("Base", (BaseModel,), {"__module__": __name__, method: without_value})
+    item = create_model("Item", __base__=base, id=int, value=str)(id=1, value="secret")
+    assert_refused(item)
+    assert_published(item, include_fields=type(item))
 
 
 @pytest.mark.filterwarnings("ignore:`json_encoders` is deprecated")
