@@ -1,5 +1,7 @@
 //! Finds an omitted column in a schema, and its values in a record.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use crate::schema::stored_fields::columns_of;
@@ -22,15 +24,18 @@ pub(crate) struct ColumnPath {
 /// Tells whether a name in a path stands for the name of a field.
 pub(crate) type SameName = fn(&str, &str) -> bool;
 
+/// The values of a record as texts, under their columns as that record spells them.
+pub(crate) type ColumnValues = BTreeMap<String, Vec<String>>;
+
 impl ColumnPath {
     /// Returns all places of a type that `column` names; none if the schema lacks the type.
     pub(crate) fn find(schema: &Schema, type_name: &str, column: &str, is_same: SameName) -> Vec<Self> {
-        let mut search = Search { schema, is_same, found: Vec::new() };
+        let (rest, mut found) = (&format!(".{column}"), Vec::new());
         if let Some(index) = schema.find_type(type_name) {
             let record = Type::Struct(schema.record_type(index).structure);
-            search.descend((&record, None), "", &format!(".{column}"));
+            descend(schema, (&record, None), &Descent { taken: String::new(), rest, is_same }, &mut found);
         }
-        search.found
+        found
     }
 
     /// Returns the path as files spell it.
@@ -49,10 +54,16 @@ impl ColumnPath {
             || unfilled.iter().any(is_inner) && !filled.iter().any(is_inner)
     }
 
-    /// Returns the values that a record has here, as texts. Null and what was never written are no values.
-    pub(crate) fn values(&self, schema: &Schema, record: DynamicStruct<'_>) -> Vec<String> {
-        let mut found = Vec::new();
-        collect(schema, (DynamicValue::Struct(record), None), &self.steps, &mut found);
+    /// Returns the values that a record has here. Null and what was never written are no values.
+    pub(crate) fn values(
+        &self,
+        schema: &Schema,
+        record: DynamicStruct<'_>,
+        is_same: SameName,
+    ) -> ColumnValues {
+        let (start, mut found) =
+            (Descent { taken: String::new(), rest: &self.steps, is_same }, BTreeMap::new());
+        collect(schema, (DynamicValue::Struct(record), None), &start, &mut found);
         found
     }
 }
@@ -63,54 +74,72 @@ pub fn is_within(column: &str, outer: &str) -> bool {
     column.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }
 
-struct Search<'s> {
-    schema: &'s Schema,
+/// A path that has been followed in part.
+struct Descent<'p> {
+    /// The steps so far, with the names that they have met.
+    taken: String,
+    rest: &'p str,
     is_same: SameName,
-    found: Vec<ColumnPath>,
 }
 
-impl Search<'_> {
-    /// Follows the `rest` of a path into the values of a type, to which the steps `taken` have led.
-    fn descend(&mut self, (value_type, label): (&Type, Option<&Logical>), taken: &str, rest: &str) {
-        let schema = self.schema;
-        let is_open = match value_type {
-            Type::List(element) => is_entry(schema, element) && rest.starts_with('.'),
-            _ => is_json(label),
-        };
-        if rest.is_empty() || is_open {
-            return self
-                .found
-                .push(ColumnPath { steps: format!("{taken}{rest}"), is_field: rest.is_empty() });
-        }
-        match (value_type, rest.strip_prefix(ELEMENTS)) {
-            (Type::List(element), Some(rest)) => {
-                self.descend((element, label), &format!("{taken}{ELEMENTS}"), rest);
-            }
-            (Type::Struct(index), _) => {
-                let parent = schema.structure(*index);
-                for field in &parent.fields {
-                    let inner = match &field.kind {
-                        FieldKind::Slot { value_type, .. } => value_type.clone(),
-                        FieldKind::Group(group) => {
-                            let value = schema.optional_value(*group).and_then(|value| value.value_type());
-                            value.cloned().unwrap_or(Type::Struct(*group))
-                        }
-                    };
-                    for (name, rest) in first_names(rest) {
-                        if (self.is_same)(name, field.shown_name()) {
-                            let taken = format!("{taken}.{}", field.shown_name());
-                            self.descend((&inner, schema.logical(parent, field)), &taken, rest);
-                        }
+impl Descent<'_> {
+    /// Takes the step to the field, key or member `name` in each way that the path allows.
+    fn to_member(&self, name: &str) -> impl Iterator<Item = Self> {
+        let ways = first_names(self.rest).filter(move |(first, _)| (self.is_same)(first, name));
+        ways.map(move |(_, rest)| Self { taken: format!("{}.{name}", self.taken), rest, ..*self })
+    }
+
+    fn to_elements(&self) -> Option<Self> {
+        let rest = self.rest.strip_prefix(ELEMENTS)?;
+        Some(Self { taken: format!("{}{ELEMENTS}", self.taken), rest, ..*self })
+    }
+
+    fn steps(&self) -> String {
+        format!("{}{}", self.taken, self.rest)
+    }
+
+    fn add(&self, value: String, found: &mut ColumnValues) {
+        found.entry(self.steps().split_off(1)).or_default().push(value);
+    }
+}
+
+/// Follows the rest of a path into the values of a type.
+fn descend(
+    schema: &Schema,
+    (value_type, label): (&Type, Option<&Logical>),
+    at: &Descent<'_>,
+    found: &mut Vec<ColumnPath>,
+) {
+    let is_open = match value_type {
+        Type::List(element) => is_entry(schema, element) && at.rest.starts_with('.'),
+        _ => is_json(label),
+    };
+    if at.rest.is_empty() || is_open {
+        return found.push(ColumnPath { steps: at.steps(), is_field: at.rest.is_empty() });
+    }
+    match (value_type, at.to_elements()) {
+        (Type::List(element), Some(at)) => descend(schema, (element, label), &at, found),
+        (Type::Struct(index), _) => {
+            let parent = schema.structure(*index);
+            for field in &parent.fields {
+                let inner = match &field.kind {
+                    FieldKind::Slot { value_type, .. } => value_type.clone(),
+                    FieldKind::Group(group) => {
+                        let value = schema.optional_value(*group).and_then(|value| value.value_type());
+                        value.cloned().unwrap_or(Type::Struct(*group))
                     }
+                };
+                for at in at.to_member(field.shown_name()) {
+                    descend(schema, (&inner, schema.logical(parent, field)), &at, found);
                 }
             }
-            _ => {}
         }
+        _ => {}
     }
 }
 
 /// Returns each name that `steps` may begin with, and the steps after it. A name may contain points itself.
-fn first_names(steps: &str) -> impl Iterator<Item = (&str, &str)> {
+pub(crate) fn first_names(steps: &str) -> impl Iterator<Item = (&str, &str)> {
     steps.strip_prefix('.').into_iter().flat_map(|names| {
         let ends = names.match_indices(['.', '[']).map(|(at, _)| at).chain([names.len()]);
         ends.map(|end| names.split_at(end))
@@ -130,35 +159,38 @@ fn is_json(label: Option<&Logical>) -> bool {
 fn collect(
     schema: &Schema,
     (value, label): (DynamicValue<'_>, Option<&Logical>),
-    rest: &str,
-    found: &mut Vec<String>,
+    at: &Descent<'_>,
+    found: &mut ColumnValues,
 ) {
     match value {
         DynamicValue::Null | DynamicValue::Void => {}
         DynamicValue::Struct(holder) => match holder.as_optional() {
-            Some(value) => value.into_iter().for_each(|value| collect(schema, (value, label), rest, found)),
-            None if rest.is_empty() && !holder.definition().is_group => found.push(format!("{holder:?}")),
-            None => collect_in_fields(schema, holder, rest, found),
+            Some(value) => value.into_iter().for_each(|value| collect(schema, (value, label), at, found)),
+            None if at.rest.is_empty() && !holder.definition().is_group => {
+                at.add(format!("{holder:?}"), found)
+            }
+            None => collect_in_fields(schema, holder, at, found),
         },
         DynamicValue::Text(text) if is_json(label) => match serde_json::from_str(text) {
-            Ok(json) => collect_in_json(&json, rest, found),
+            Ok(json) => collect_in_json(&json, at, found),
             // What cannot be searched may have the member.
-            Err(_) => found.push(text.to_owned()),
+            Err(_) => at.add(text.to_owned(), found),
         },
-        _ if rest.is_empty() => found.push(format!("{value:?}")),
+        _ if at.rest.is_empty() => at.add(format!("{value:?}"), found),
         DynamicValue::List(list) => {
+            let within = at.to_elements();
             for element in list.iter().flatten() {
-                match (rest.strip_prefix(ELEMENTS), element) {
-                    (Some(rest), _) => collect(schema, (element, label), rest, found),
+                match (&within, element) {
+                    (Some(at), _) => collect(schema, (element, label), at, found),
                     (None, DynamicValue::Struct(entry)) => {
                         let Ok(Some(DynamicValue::Text(key))) = entry.get("key") else { continue };
                         // An entry was written even if its value is 0.
                         let parent = entry.definition();
-                        if let Some((_, rest)) = first_names(rest).find(|(name, _)| *name == key)
+                        if let Some(at) = at.to_member(key).next()
                             && let [_, field] = &parent.fields[..]
                             && let Ok(value) = entry.value(field)
                         {
-                            collect(schema, (value, schema.logical(parent, field)), rest, found);
+                            collect(schema, (value, schema.logical(parent, field)), &at, found);
                         }
                     }
                     _ => {}
@@ -170,29 +202,29 @@ fn collect(
 }
 
 /// Without further steps, all fields count, because a group is always there.
-fn collect_in_fields(schema: &Schema, holder: DynamicStruct<'_>, rest: &str, found: &mut Vec<String>) {
+fn collect_in_fields(schema: &Schema, holder: DynamicStruct<'_>, at: &Descent<'_>, found: &mut ColumnValues) {
     let parent = holder.definition();
     for field in &parent.fields {
-        let named = first_names(rest).find(|(name, _)| *name == field.shown_name());
-        if let Some(rest) = named.map(|(_, rest)| rest).or(rest.is_empty().then_some(rest))
+        let named = at.to_member(field.shown_name()).next();
+        if let Some(at) = named.as_ref().or(at.rest.is_empty().then_some(at))
             && has_value(schema, holder, field)
             && let Ok(value) = holder.value(field)
         {
-            collect(schema, (value, schema.logical(parent, field)), rest, found);
+            collect(schema, (value, schema.logical(parent, field)), at, found);
         }
     }
 }
 
-fn collect_in_json(value: &Value, rest: &str, found: &mut Vec<String>) {
-    match (value, rest.strip_prefix(ELEMENTS)) {
+fn collect_in_json(value: &Value, at: &Descent<'_>, found: &mut ColumnValues) {
+    match (value, at.to_elements()) {
         (Value::Null, _) => {}
-        _ if rest.is_empty() => found.push(value.to_string()),
-        (Value::Array(elements), Some(rest)) => {
-            elements.iter().for_each(|element| collect_in_json(element, rest, found));
+        _ if at.rest.is_empty() => at.add(value.to_string(), found),
+        (Value::Array(elements), Some(at)) => {
+            elements.iter().for_each(|element| collect_in_json(element, &at, found));
         }
         (Value::Object(members), _) => {
-            for (name, rest) in first_names(rest) {
-                members.get(name).into_iter().for_each(|member| collect_in_json(member, rest, found));
+            for (name, member) in members {
+                at.to_member(name).for_each(|at| collect_in_json(member, &at, found));
             }
         }
         _ => {}

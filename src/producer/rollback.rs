@@ -83,8 +83,10 @@ impl Producer {
         let old = old.state;
         let restored = RestoredContent { version, fingerprint: old.fingerprint() };
         let writer = self.begin_populate(CycleKind::Rollback(version), baseline);
+        let newest = Arc::clone(&self.newest.state);
         let writer =
-            workers::run(move || refuse_restored(&old, &omitted).and_then(|()| copy(&old, writer))).await?;
+            workers::run(move || refuse_restored(&old, &newest, &omitted).and_then(|()| copy(&old, writer)))
+                .await?;
         let is_held_back = options.hold_back.is_some();
         let outcome = self.complete(options, writer, Some(restored)).await?;
         if let (CycleOutcome::Unchanged(_), Some(newest)) = (&outcome, self.entry.latest) {
@@ -125,7 +127,8 @@ impl Standby {
 
     async fn refuse_omitted(&mut self, newest: &Newest, old: &Arc<State>) -> Result<()> {
         let (omitted, old) = (Omitted::read(None, &self.loader, newest).await?, Arc::clone(old));
-        workers::run(move || refuse_restored(&old, &omitted)).await
+        let newest = Arc::clone(&newest.state);
+        workers::run(move || refuse_restored(&old, &newest, &omitted)).await
     }
 }
 
@@ -162,7 +165,7 @@ impl StandbyChecks for Standby {
         if !Omitted::read(None, &self.loader, &newest).await?.fit_in(old.state.schema()) {
             return Ok(());
         }
-        let old = self.loader.load(&Chain::read(self.log.tail()).await?, Some(version), None).await?;
+        let (newest, old) = self.load_for_rollback(&self.loader.clone(), version, options).await?;
         self.refuse_omitted(&newest, &old.state).await
     }
 

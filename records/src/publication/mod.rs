@@ -286,7 +286,13 @@ impl Input {
         let mut included = FieldNames::default();
         types.iter().for_each(|input| included.extend(input.omissions.inclusions()));
         let included = options.schema.is_none().then_some(included);
-        let mut caveats = Caveats { included, can_fill: true, ..Caveats::default() };
+        let fills = types.iter().flat_map(|input| {
+            input
+                .fills()
+                .iter()
+                .map(|fill| (Some(input.name.clone()), fill.field.clone(), fill.column.clone()))
+        });
+        let mut caveats = Caveats { included, can_fill: true, fills: fills.collect(), ..Caveats::default() };
         let omissions = remembered.map(|remembered| {
             let mut all = Vec::new();
             for input in types.iter_mut().filter(|input| !input.sources.is_empty()) {

@@ -170,8 +170,10 @@ impl TypeInput {
 
 /// Returns a note for each column to include that nothing omits, and that no file has.
 pub(super) fn unused_inclusions(types: &[TypeInput], remembered: &Remembered) -> BTreeSet<String> {
-    let is_known =
-        |column: &str| remembered.knows_column(column) || types.iter().any(|input| input.has_column(column));
+    let is_known = |column: &str| {
+        remembered.knows_column(column)
+            || types.iter().any(|input| input.has_column(column) || input.is_renamed(column))
+    };
     let unused = types.iter().flat_map(|input| &input.omissions.included).filter(|column| !is_known(column));
     unused.map(|column| format!("there is no column `{column}` to include: check its spelling")).collect()
 }

@@ -45,7 +45,8 @@ impl Safeguards {
     pub(super) fn caveats(&self) -> Caveats {
         let mut included = FieldNames::default();
         included.extend(&self.context.include);
-        Caveats { included: Some(included), can_fill: true, ..Caveats::default() }
+        let fills = self.context.fill.iter().cloned().map(|fill| (fill.type_name, fill.field, fill.column));
+        Caveats { included: Some(included), can_fill: true, fills: fills.collect(), ..Caveats::default() }
     }
 
     /// Adds the configured references to the schema of the source.

@@ -170,6 +170,31 @@ async fn a_source_with_an_omitted_column_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_omitted_column_fills_no_other_field() {
+    let world = World::new(&[(1, Some(10))]);
+    let producer = Producer::builder(&dataset(world.store.clone()), journal::schema()).memory(Memory::Heap);
+    let (mut producer, record) = (producer.start().await.unwrap(), journal::record(7, 70));
+    let columns = FieldsByType::of_type("Price", ["unit_cost".to_owned()]);
+    producer.set_omissions(Some(Omissions { columns, ..Omissions::default() }));
+    let populate = |writer: &Writer| writer.add_words(writer.type_index("Price")?, record.words());
+    producer.cycle(populate).await.unwrap();
+    producer.stop().await;
+
+    for column in ["unit_cost", "UnitCost"] {
+        let feed = world.start_guarded(|guards| {
+            guards.context.replace_version = 1;
+            guards.context.fill = vec![format!("price={column}").parse().unwrap()];
+        });
+        let obstacle = feed.obstacle().await;
+        assert!(
+            obstacle.contains(&format!("unit_cost of Price, but the records have {column};")),
+            "{obstacle}"
+        );
+        feed.stop().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn nothing_is_published_before_the_policy_is_set() {
     let world = World::new(&[(1, Some(10))]);
     let fail = || async { Err(Error::new(ErrorKind::Unavailable, "no policy")) }.boxed();

@@ -65,6 +65,8 @@ pub struct Caveats {
     pub declared_types: Option<Vec<String>>,
     /// Whether the writer can fill a field from a column of another name.
     pub can_fill: bool,
+    /// Where it does that: the type unless any is meant, the field, and the column.
+    pub fills: Vec<(Option<String>, String, String)>,
 }
 
 /// All that the checks know about a cycle, besides its candidate.

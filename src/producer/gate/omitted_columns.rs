@@ -3,7 +3,7 @@
 //! Only this check decides which names an omission covers, and it judges all writers. A writer of files drops the columns
 //! with exactly the omitted names while it reads, so that it can pass.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rayon::prelude::*;
 
@@ -14,7 +14,7 @@ use crate::fleet::some_names;
 use crate::identifiers::{DatasetId, Epoch};
 use crate::loader::VersionLoader;
 use crate::omitted::Omissions;
-use crate::omitted::path::ColumnPath;
+use crate::omitted::path::{ColumnPath, ColumnValues, SameName, first_names};
 use crate::producer::newest::Newest;
 use crate::producer::remembered::former_omissions;
 use crate::producer::{Candidate, Finding, ProducerError, Remembered, Verdict};
@@ -86,7 +86,7 @@ impl Omitted {
         let key = key.map_or_default(|index| schema.key_names(index));
         let is_public = |own: &str| self.public.contains(type_name, own) || key.iter().any(|it| it == own);
         let mut paths = similar_paths(schema, type_name, column);
-        paths.retain(|path| path.column() == column || !is_public(path.column()));
+        paths.retain(|path| !path.is_field || path.column() == column || !is_public(path.column()));
         paths
     }
 
@@ -137,15 +137,20 @@ impl KnownOmissions {
 
 pub(super) fn judge(gate: &Gate, candidate: &Candidate<'_>) -> Vec<Finding> {
     let (before, after) = (candidate.before(), candidate.after());
-    gate.omission_findings([before.schema(), after.schema()], |index, path| match gate.stated[index] {
-        Stated::Nothing => false,
-        Stated::All => has_values(after, index, path),
-        // A change may keep what was published before the omission.
-        Stated::Some => candidate.par_changes(index).any(|change| {
-            let values = |row| values_at(after.schema(), index, path, row);
-            let written = change.after().map_or_default(values);
-            !written.is_empty() && Some(written) != change.before().map(values)
-        }),
+    gate.omission_findings([before.schema(), after.schema()], |index, path| {
+        let values = |row| values_at(after.schema(), index, path, row);
+        let written = match gate.stated[index] {
+            Stated::Nothing => return BTreeSet::new(),
+            Stated::All => columns_of(after.tables()[index].par_rows().map(values)),
+            // A change may keep what was published before the omission.
+            Stated::Some => columns_of(candidate.par_changes(index).map(|change| {
+                let mut written = change.after().map_or_default(values);
+                written
+                    .retain(|own, new| change.before().is_none_or(|row| values(row).get(own) != Some(&*new)));
+                written
+            })),
+        };
+        without_published(written, before, &after.schema().types()[index].name, path)
     })
 }
 
@@ -154,41 +159,75 @@ impl Gate {
     pub(in crate::producer) fn refuse_omitted_in_schema(&self, schemas: [&Schema; 2]) -> Result<()> {
         refuse(self.omission_findings(schemas, |index, path| {
             let name = &schemas[1].types()[index].name;
-            self.stated[index] == Stated::All && !path.is_unfilled(schemas[1], name, &self.unfilled[1])
+            let is_written =
+                self.stated[index] == Stated::All && !path.is_unfilled(schemas[1], name, &self.unfilled[1]);
+            is_written.then(|| path.column().to_owned()).into_iter().collect()
         }))
     }
 
-    /// `is_written` tells whether the cycle has written a value at a path of the type with some index.
+    /// `written` returns the columns in which the cycle has written values, at a path of the type with some index.
     fn omission_findings(
         &self,
         [published, next]: [&Schema; 2],
-        is_written: impl Fn(usize, &ColumnPath) -> bool,
+        written: impl Fn(usize, &ColumnPath) -> BTreeSet<String>,
     ) -> Vec<Finding> {
-        let Omitted { columns, are_left_out, former, .. } = &self.omitted;
+        let Omitted { columns, are_left_out, public, former } = &self.omitted;
         let mut findings = Vec::new();
         for (index, name) in next.types().iter().map(|record_type| &record_type.name[..]).enumerate() {
             let omitted: Vec<_> = columns.get(name).into_iter().flatten().cloned().collect();
             let known = findings.len();
+            let is_written = |path: &ColumnPath| !written(index, path).is_empty();
             for column in &omitted {
+                let mut found = self.filling_others(next, name, column, is_written);
                 for (path, is_new_field) in self.omitted.next_paths([published, next], name, column) {
                     // The schema of files may have a field for a column that they drop.
-                    let is_published = match *are_left_out && path.is_field && path.column() == column {
-                        true => !path.is_unfilled(next, name, &self.unfilled[1]) && is_written(index, &path),
-                        false => is_new_field || is_written(index, &path),
-                    };
-                    findings.extend(is_published.then(|| self.covered(next, name, column, path.column())));
+                    let is_dropped = *are_left_out && path.is_field && path.column() == column;
+                    if is_new_field && !is_dropped {
+                        found.insert(path.column().to_owned());
+                    } else if !is_dropped || !path.is_unfilled(next, name, &self.unfilled[1]) {
+                        found.extend(written(index, &path));
+                    }
                 }
+                found.retain(|own| own == column || !public.contains(name, own));
+                findings.extend(found.iter().map(|own| self.covered(next, name, column, own)));
             }
             if findings.len() == known && !omitted.is_empty() {
                 findings.extend(self.new_beside(&omitted, [published, next], name));
             }
             if findings.len() == known {
-                findings.extend(self.moved_to([published, next], name, |path| is_written(index, path)));
+                findings.extend(self.moved_to([published, next], name, is_written));
             }
             let former = former.get(name).into_iter().flatten();
             findings.extend(former.filter_map(|column| self.undecided(next, name, column)));
         }
         findings
+    }
+
+    /// Returns the columns of the source that resemble `column`, and have reached a field under another name.
+    fn filling_others(
+        &self,
+        schema: &Schema,
+        name: &str,
+        column: &str,
+        is_written: impl Fn(&ColumnPath) -> bool,
+    ) -> BTreeSet<String> {
+        let is_filled =
+            |path: &ColumnPath| !path.is_unfilled(schema, name, &self.unfilled[1]) && is_written(path);
+        let (steps, mut found) = (format!(".{column}"), BTreeSet::new());
+        for (_, field, source) in
+            self.caveats.fills.iter().filter(|it| it.0.as_ref().is_none_or(|it| it == name))
+        {
+            // An object takes its members along.
+            for (_, rest) in first_names(&steps).filter(|(outer, _)| is_similar(outer, source)) {
+                let own = format!("{source}{rest}");
+                if !(self.omitted.are_left_out && own == column)
+                    && similar_paths(schema, name, &format!("{field}{rest}")).iter().any(is_filled)
+                {
+                    found.insert(own);
+                }
+            }
+        }
+        found
     }
 
     /// Refuses the column `own` of the records, which the omission of `column` covers.
@@ -200,10 +239,11 @@ impl Gate {
         }
         Finding::new(format!(
             "the dataset omits the column {} of {name}, but the records have {}; remove it from the records or \
-             their source, or to end the omission, run `hollowcast publish` once with a file, and this time {}",
+             their source, or {}, run `hollowcast publish` once with a file that has it, and this time {}",
             escaped(column),
             escaped(own),
-            command_line(&Advice::Include(option_for(schema, name, column)))
+            if own == column { "to end the omission" } else { "if it is another column" },
+            command_line(&Advice::Include(option_for(schema, name, own)))
         ))
     }
 
@@ -283,11 +323,12 @@ impl Gate {
 }
 
 /// Refuses a rollback to `old` if that has values of an omitted column.
-pub(in crate::producer) fn refuse_restored(old: &State, omitted: &Omitted) -> Result<()> {
+pub(in crate::producer) fn refuse_restored(old: &State, newest: &State, omitted: &Omitted) -> Result<()> {
     let (schema, version) = (old.schema(), old.version());
     let restored = omitted.columns.iter().filter(|(name, column)| {
-        let mut paths = omitted.paths(schema, name, column).into_iter();
-        schema.find_type(name).is_some_and(|index| paths.any(|path| has_values(old, index.0 as usize, &path)))
+        omitted.paths(schema, name, column).iter().any(|path| {
+            !without_published(columns_of(all_values(old, name, path)), newest, name, path).is_empty()
+        })
     });
     let remedy = format!(
         "to publish its other fields, run `hollowcast publish URL --from URL --from-version {version}`"
@@ -304,16 +345,41 @@ fn refuse(findings: Vec<Finding>) -> Result<()> {
     if verdict.passed() { Ok(()) } else { Err(ProducerError::refused(vec![verdict])) }
 }
 
-fn has_values(state: &State, index: usize, path: &ColumnPath) -> bool {
-    state.tables()[index].par_rows().any(|row| !values_at(state.schema(), index, path, row).is_empty())
+/// Spares the other spellings of a member of a map or of JSON that the `newest` version has, as for fields.
+fn without_published(
+    mut columns: BTreeSet<String>,
+    newest: &State,
+    name: &str,
+    path: &ColumnPath,
+) -> BTreeSet<String> {
+    columns
+        .retain(|own| own == path.column() || !all_values(newest, name, path).any(|it| it.contains_key(own)));
+    columns
 }
 
-fn values_at(schema: &Schema, index: usize, path: &ColumnPath, row: Row<'_>) -> Vec<String> {
+fn columns_of(records: impl ParallelIterator<Item = ColumnValues>) -> BTreeSet<String> {
+    records.map(|values| values.into_keys().collect()).reduce(BTreeSet::new, |one, other| &one | &other)
+}
+
+fn all_values(state: &State, name: &str, path: &ColumnPath) -> impl ParallelIterator<Item = ColumnValues> {
+    let index = state.schema().find_type(name).map(|index| index.0 as usize);
+    index.into_par_iter().flat_map(move |index| {
+        state.tables()[index].par_rows().map(move |row| values_at(state.schema(), index, path, row))
+    })
+}
+
+fn values_at(schema: &Schema, index: usize, path: &ColumnPath, row: Row<'_>) -> ColumnValues {
     let structure = schema.types()[index].structure;
-    row.with_whole(|record| path.values(schema, DynamicStruct::new(schema, structure, record)))
+    // Each spelling of a field has its own path, but only records show the names within a map or JSON.
+    let is_same: SameName = if path.is_field { |one, other| one == other } else { is_similar };
+    row.with_whole(|record| path.values(schema, DynamicStruct::new(schema, structure, record), is_same))
+}
+
+fn similar_paths(schema: &Schema, type_name: &str, column: &str) -> Vec<ColumnPath> {
+    ColumnPath::find(schema, type_name, column, is_similar)
 }
 
 /// Each language has its own spelling, so `UnitCost` is similar to `unit_cost`.
-fn similar_paths(schema: &Schema, type_name: &str, column: &str) -> Vec<ColumnPath> {
-    ColumnPath::find(schema, type_name, column, |one, other| Spelling::Similar.matches(one, other))
+fn is_similar(one: &str, other: &str) -> bool {
+    Spelling::Similar.matches(one, other)
 }

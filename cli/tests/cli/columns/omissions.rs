@@ -138,7 +138,9 @@ fn no_writer_fills_a_field_that_was_omitted_in_another_spelling() {
     sandbox.publish("3.csv", all, &[]).fails(3, &advice);
     sandbox.change("--upsert", "3.csv", all, &[]).fails(3, &advice);
     super::promote(&staging, &sandbox, &[]).fails(3, &advice);
-    sandbox.run("set", &["1", "unit_cost=4"]).fails(3, &["omits the column Unit Cost"]);
+    sandbox
+        .run("set", &["1", "unit_cost=4"])
+        .fails(3, &["omits the column Unit Cost", "--include unit_cost"]);
     sandbox.run("rollback", &["1"]).fails(3, &["version 1 has values of Unit Cost"]);
     sandbox.publish("4.csv", "id,price,Unit Cost\n1,6,3\n", &[]).succeeds();
     assert_eq!(records(&sandbox), "{'id':1,'price':6,'unit_cost':null}");
@@ -154,6 +156,45 @@ fn an_omitted_member_that_a_writer_cannot_drop_is_refused() {
         production.publish("2.jsonl", &line.replace('4', "5"), &[]).succeeds();
         assert_eq!(records(&production), "{'id':1,'more':{'size':5}}");
     }
+}
+
+#[test]
+fn a_similar_name_within_a_map_or_json_is_published_only_if_it_is_included() {
+    let line = |member: &str| format!(r#"{{"id":1,"more":{{"{member}":3,"size":4}}}}"#);
+    for kind in ["--column=more=map", "--column=more=json"] {
+        let sandbox = dataset("1.jsonl", &line("unit_cost"), &[kind, "--omit=more.unit_cost"]);
+        let advice = ["omits more.unit_cost", "--omit more.UnitCost", "--include more.UnitCost"];
+        sandbox.publish("2.jsonl", &line("UnitCost"), &[]).fails(3, &advice);
+        sandbox.change("--upsert", "2.jsonl", &line("UnitCost"), &[]).fails(3, &advice);
+        sandbox.publish("2.jsonl", &line("UnitCost"), &["--include=more.UnitCost"]).succeeds();
+
+        sandbox.publish("3.jsonl", &line("UnitCost").replace('3', "5"), &[]).succeeds();
+        assert_eq!(records(&sandbox), "{'id':1,'more':{'UnitCost':5,'size':4}}");
+        sandbox.publish("4.jsonl", &line("unitCost"), &[]).fails(3, &["--omit more.unitCost"]);
+        sandbox.run("rollback", &["2"]).succeeds();
+        sandbox.run("unpin", &["latest"]).succeeds();
+
+        sandbox.publish("5.jsonl", &line("unitCost"), &["--omit=more.unitCost"]).succeeds();
+        assert_eq!(records(&sandbox), "{'id':1,'more':{'size':4}}");
+        sandbox.run("rollback", &["2"]).fails(3, &["version 2 has values of more.unit_cost"]);
+    }
+}
+
+#[test]
+fn a_similar_name_fills_another_field_only_if_it_is_included() {
+    let sandbox = dataset("1.csv", "id,price,unit_cost\n1,5,3\n", &["--omit=unit_cost"]);
+    let publish = |options: &[&str]| sandbox.publish("2.csv", "id,UnitCost\n1,4\n", options);
+    publish(&["--fill=price=UnitCost"]).fails(3, &["omits unit_cost", "--include UnitCost"]);
+    let included = publish(&["--fill=price=UnitCost", "--include=UnitCost"]).succeeds();
+    assert!(!included.stderr.contains("no column"), "{included:?}");
+    assert_eq!(records(&sandbox), "{'id':1,'price':4}");
+
+    let line = r#"{"id":1,"Offer":{"cost":3,"size":4}}"#;
+    let sandbox = dataset("1.jsonl", &line.to_lowercase(), &["--omit=offer.cost"]);
+    let options = ["--fill=deal=Offer", "--include=deal", "--allow-missing=offer", "--omit=Offer.cost"];
+    sandbox.publish("2.jsonl", line, &options[..3]).fails(3, &["omits offer.cost", "--omit Offer.cost"]);
+    sandbox.publish("2.jsonl", line, &options).succeeds();
+    assert_eq!(sandbox.run("get", &["1"]).json()["deal"], serde_json::json!({"size": 4}));
 }
 
 #[test]
