@@ -184,6 +184,7 @@ fn durations_of_iso_8601_get_the_unit_of_their_field() {
         change(wait).fails(3, &["2.jsonl:1", "wait", "duration(ms)", wait]);
     }
     assert_eq!(ids(&sandbox, &["wait>PT2M"]), [2]);
+    sandbox.publish("3.csv", "id,wait\n1,P1M\n", &[]).fails(3, &["3.csv:2", "without months", "P1M"]);
     sandbox.run("find", &["wait>P1M"]).fails(2, &["duration(ms)", "without months"]);
 }
 

@@ -13,6 +13,7 @@ use super::survey::Survey;
 use super::verdict::Cells;
 use crate::ingest::bytes::{InputError, shown};
 use crate::ingest::rows::{Kind, Source, is_null_word, is_same_name, is_shortened};
+use crate::ingest::values::encode::expected_duration;
 use crate::ingest::values::long_numbers::LongNumbers;
 
 /// What the first pass has to say about the text files and workbooks of a type.
@@ -146,11 +147,14 @@ impl Misfit {
             _ => "a number",
         };
         let facts = Message::new(format!("expected {expected}, found {}: ", shown(&cell.text)));
-        let problem = match is_shortened(&cell.text) {
-            true => Some(
+        let problem = match cells.column.kind? {
+            Kind::Duration(unit) if cell.text.contains([':', 'P']) => {
+                Some(format!("expected {}, found {}", expected_duration(unit), shown(&cell.text)).into())
+            }
+            _ if is_shortened(&cell.text) => Some(
                 facts + "a spreadsheet may have rounded a long number; export the file again from its source",
             ),
-            false => is_null_word(&cell.text).then(|| facts + cells.as_null(&cell)),
+            _ => is_null_word(&cell.text).then(|| facts + cells.as_null(&cell)),
         };
         Some(Self {
             file: cells.table.source.name().to_owned(),
