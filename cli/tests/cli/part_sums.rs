@@ -24,6 +24,7 @@ fn all_commands_keep_the_number_of_parts() {
     sandbox.run("snapshot", &[]).succeeds();
     sandbox.run("delete", &["A00505"]).succeeds();
     sandbox.run("rollback", &["1"]).succeeds();
+    sandbox.run("unpin", &["latest"]).succeeds();
     assert!(sandbox.run("versions", &[]).stdout.contains("target, packed, 8 partitions"));
     let held = ["0/2", "1/2"].map(|part| {
         let options = ["--type", "Airport", "--part", part, "--until", "6", "--json"];
