@@ -39,14 +39,15 @@ func recordsOf(tables []*hollowcast.Table) (all []hollowcast.Record) {
 }
 
 func mixedRecords(t *testing.T) []*hollowcast.Table {
+	const zeros = `"flag":false,"small":0,"huge":0,"kind":"plain","box":{"a":0}`
 	h := newHistory(t)
 	h.publish(`{"id":1,"flag":true,"small":-3,"huge":18446744073709551615,"narrow":0.1,"wide":1e300,"text":"dGVh","data":"AAE=",`+
 		`"kind":"fancy","texts":["a",null,"<b>"],"grid":[[1,300],[],null],"tree":{"a":1,"kids":[{"a":2}]},"box":{"a":5,"in":{"b":"x"}},`+
 		`"byName":{"a":1,"B":2},"extra":{"a":[1,null]},"numbers":[1,2,3]}
-		{"id":300,"narrow":16777216,"wide":-2,"text":"12","data":"","texts":[],"byName":{"7":-1},"extra":"WARN","rare":{"b":"y"}}
-		{"id":9007199254740993,"wide":0.3,"text":"2026-03-04T05:06:07+01:00","byName":{"10.0.0.1":3},"extra":1.5}
-		{"id":-1,"text":"10.0.0.1","byName":{}}
-		{"id":0,"text":"WARN"}`,
+		{"id":300,`+zeros+`,"narrow":16777216,"wide":-2,"text":"12","data":"","texts":[],"byName":{"7":-1},"extra":"WARN","rare":{"b":"y"}}
+		{"id":9007199254740993,`+zeros+`,"narrow":0,"wide":0.3,"text":"2026-03-04T05:06:07+01:00","byName":{"10.0.0.1":3},"extra":1.5}
+		{"id":-1,`+zeros+`,"narrow":0,"wide":0,"text":"10.0.0.1","byName":{}}
+		{"id":0,`+zeros+`,"narrow":0,"wide":0,"text":"WARN"}`,
 		h.schema(`flag @1 :Bool; small @2 :Int8; huge @3 :UInt64; narrow @4 :Float32; wide @5 :Float64; text @6 :Text; data @7 :Data;
 		kind @8 :Kind; texts @9 :List(Text); grid @10 :List(List(Int16)); tree @11 :Tree;
 		box :group { a @12 :Int32; in :group { b @13 :Text; } } rare :group { b @14 :Text; }
@@ -131,14 +132,12 @@ func TestAFieldThatARecordLeavesOutHasItsDefault(t *testing.T) {
 		equal(t, record.Map()["currency"], any("EUR"))
 	}
 
-	consumer := h.open()
-	filled := consumer.State().Table("Item")
+	// That also holds if no record has the field.
 	h.publish(`{"id":1}
 		{"id":2,"sizes":[1,2],"box":{"unit":"cm"}}`)
-	equal(t, consumer.Refresh(t.Context()), nil)
-	changes := slices.Collect(hollowcast.ChangesOf[hollowcast.Record](filled, consumer.State().Table("Item")))
-	equal(t, len(changes), 2)
-	equal(t, changes[0].New.Field("currency").IsNull(), true)
+	for _, record := range recordsOf(plainAndPacked(h)) {
+		equal(t, record.Map()["currency"], any("EUR"))
+	}
 }
 
 func TestDecodeEmbedsLikeJSON(t *testing.T) {
@@ -212,7 +211,7 @@ func TestTheLargestPackedRowsAreWithinTheBudget(t *testing.T) {
 	const count = 8190 // Each element has 64 words, and a row at most 524,288.
 	var numbers strings.Builder
 	for at := range 62 {
-		fmt.Fprintf(&numbers, "n%d @%[1]d :Int64; ", at)
+		fmt.Fprintf(&numbers, "n%d @%[1]d :Int64 = 7; ", at)
 	}
 	h := newHistory(t)
 	h.publish(`{"id":1,"parts":[`+strings.Repeat(`{"text":"a"},`, count-1)+`{"text":"z","n61":1}]}`,

@@ -78,7 +78,7 @@ func asJSON(t *testing.T, value any) string {
 }
 
 func TestRecordsAreEqualByContentWhenTheSchemaGrows(t *testing.T) {
-	const fields = `x @1 :Float64; tags @2 :List(Text); shape :union { dot @3 :Void; box :group { side @4 :Int8; %s } %s } %s`
+	const fields = `x @1 :Float64 = 1; tags @2 :List(Text); shape :union { dot @3 :Void; box :group { side @4 :Int8; %s } %s } %s`
 	records := []string{
 		`{"id":1,"x":"NaN","tags":["a"],"shape":{"box":{"side":1}}}`, `{"id":2}`, `{"id":3}`, `{"id":4}`,
 		`{"id":5,"tags":[]}`, `{"id":6,"x":0.0}`, `{"id":7,"tags":["a","b"]}`,

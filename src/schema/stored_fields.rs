@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use super::{
     DefaultValue, Field, FieldKind, FieldsByType, Logical, Schema, StructDefinition, StructIndex, Type,
 };
+use crate::wire::data_bits;
 
 /// A field that holds a value, in a record or in a struct within it.
 #[derive(Clone, Debug)]
@@ -17,7 +18,7 @@ pub struct StoredField<'s> {
     pub owner: StructIndex,
     /// The field itself; for an optional group, its value.
     pub field: &'s Field,
-    /// Whether it is stored as null if it is not filled, and not as 0 or another default.
+    /// Whether a record shows that it lacks the field, as a null pointer does. A number is stored as its default.
     pub can_be_null: bool,
     /// Whether it belongs to a member of a union, which another member may replace.
     pub is_variant: bool,
@@ -56,6 +57,24 @@ impl<'s> StoredField<'s> {
         match self.field.value_type().map(Type::innermost) {
             Some(Type::Struct(inner)) => Some(*inner),
             _ => None,
+        }
+    }
+}
+
+/// Tells whether a member is a number, bool or enum that each record has bits for.
+#[must_use]
+pub fn cannot_be_null(member: &Field) -> bool {
+    member.discriminant.is_none() && member.value_type().and_then(data_bits).is_some_and(|bits| bits > 0)
+}
+
+/// Tells whether a record that leaves a member out would get a 0 that nobody has stated, not even as a default.
+#[must_use]
+pub fn needs_value(schema: &Schema, member: &Field) -> bool {
+    match &member.kind {
+        FieldKind::Slot { default, .. } => cannot_be_null(member) && *default == DefaultValue::Zero,
+        FieldKind::Group(group) => {
+            member.discriminant.is_none()
+                && schema.structure(*group).fields.iter().any(|inner| needs_value(schema, inner))
         }
     }
 }
@@ -172,12 +191,7 @@ fn add_fields<'s>(
                 }
             },
             FieldKind::Slot { value_type: Type::Void, .. } => continue,
-            FieldKind::Slot { .. } if is_in_union => (field, true),
-            FieldKind::Slot { value_type, default, .. } => {
-                let is_pointer =
-                    matches!(value_type, Type::Text | Type::Data | Type::List(_) | Type::Struct(_));
-                (field, is_pointer && *default == DefaultValue::Zero)
-            }
+            FieldKind::Slot { .. } => (field, is_in_union || !cannot_be_null(field)),
         };
         let name = format!("{}.{path}", schema.structure(owner).name);
         found.push(StoredField { name, path, owner, field, can_be_null, is_variant: is_in_union, label });

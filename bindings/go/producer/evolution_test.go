@@ -46,6 +46,6 @@ field Floor Int64 required`)
 	for _, like := range []producer.Option{producer.Message("by the structs"), producer.Like(generated)} {
 		url := hollowcasttest.New(t).Produce(like, holding(before{address{1, 2}, address{3, 4}})).URL
 		_, err := publish(t, url, like, holding(after{address{1, 2}, short{4}}))
-		fails(t, err, hollowcast.ErrInvalid, "lacks these fields: Value.Shipping.Zip")
+		fails(t, err, hollowcast.ErrInvalid, ": Value.Shipping.Zip;")
 	}
 }

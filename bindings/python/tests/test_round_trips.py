@@ -89,6 +89,7 @@ def test_maps_sets_json_and_enums_return(command, reading):
         {"id": 1, "tags": [], "icons": {}, "rule": "5", "inner": {"rule": rule, "owner": owner}},
         {"id": 2, "weight": "NaN", "owners": [owner]},
     ]
+    records = [{"colour": "red", "weight": 0} | record for record in records]
     Path("items.json").write_text(json.dumps(records))
     command("publish", "items", "items.json", "--schema", "items.capnp")
     assert_unchanged(reading)

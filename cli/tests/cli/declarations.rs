@@ -247,7 +247,7 @@ fn a_lost_field_that_would_be_invented_is_refused_until_that_is_allowed() {
             publish(&sandbox, &later, &[("--upsert=", "Item", &json!({"id": id}).to_string())], rest)
         };
         items(&sandbox, &later, r#"{"id":1}"#, &["--accept-break"]).fails(3, &[problem, "--allow-missing"]);
-        upsert(2, &[][..]).fails(3, &[problem]);
+        upsert(2, &[][..]).fails(3, &["the changes lack them"]);
         upsert(2, &["--allow-missing"]).fails(3, &["the changes lack them"]);
         items(&sandbox, &later, r#"{"id":1}"#, &["--allow-missing"]).succeeds();
         assert_eq!(upsert(3, &[]).succeeds().stderr, "");

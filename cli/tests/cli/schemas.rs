@@ -206,11 +206,11 @@ fn fingerprint(sandbox: &Sandbox) -> String {
     sandbox.run("versions", &["--json"]).json()[0]["fingerprint"].as_str().unwrap().to_owned()
 }
 
-const ALL: &str = r#"{"id":-32768,"the sandbox":{"row":"","column":0},"bool":false,"int8":-128,"int32":0,"int64":-9223372036854775808,"uint16":65535,"uint32":4294967295,"uint64":0,"float32":3.4028235e38,"float64":5e-324,"text":"","data":"","kind":"narrow","inner":{},"list":[[],[1,-1],null],"inners":[{"full name":"a","kind":"endless","of":{"of":{}}},{}],"kinds":["wide","narrow"],"texts":["","é\u0000"],"datas":["AP8=","",null],"bools":[true,false,true],"first":0,"shape":{"dot":null},"maybe":null}
+const ALL: &str = r#"{"id":-32768,"the sandbox":{"row":"","column":0},"bool":false,"int8":-128,"int32":0,"int64":-9223372036854775808,"uint16":65535,"uint32":4294967295,"uint64":0,"float32":3.4028235e38,"float64":5e-324,"text":"","data":"","kind":"narrow","inner":{"kind":"narrow"},"list":[[],[1,-1],null],"inners":[{"full name":"a","kind":"endless","of":{"kind":"narrow","of":{"kind":"narrow"}}},{"kind":"narrow"}],"kinds":["wide","narrow"],"texts":["","é\u0000"],"datas":["AP8=","",null],"bools":[true,false,true],"first":0,"shape":{"dot":null},"maybe":null}
 {"id":32767,"the sandbox":{"row":"r","column":9},"bool":true,"int8":127,"int32":-5,"int64":9223372036854775807,"uint16":0,"uint32":0,"uint64":18446744073709551615,"float32":"NaN","float64":"-Infinity","text":"b","data":"AQ==","second":"two","shape":{"line":-0.0},"maybe":0,"list":[]}
-{"id":0,"the sandbox":{"row":"s"},"text":"c","data":"Ag==","third":{"a":5,"b":{"full name":null,"kind":"wide"}},"shape":{"deep":{"y":[1.5,"Infinity"]}},"maybe":-1}
-{"id":0,"the sandbox":{"row":"t"},"fourth":null,"shape":{"deep":{"x":null}},"float64":0.1,"text":"by \"default\"\n","data":"AP8="}
-{"id":0,"the sandbox":{"row":"u"},"text":"","data":"","second":null}
+{"id":0,"the sandbox":{"row":"s"},"int8":0,"int64":0,"uint16":0,"uint32":0,"text":"c","data":"Ag==","third":{"a":5,"b":{"full name":null,"kind":"wide"}},"shape":{"deep":{"y":[1.5,"Infinity"]}},"maybe":-1}
+{"id":0,"the sandbox":{"row":"t"},"int8":0,"int64":0,"uint16":0,"uint32":0,"fourth":null,"shape":{"deep":{"x":null}},"float64":0.1,"text":"by \"default\"\n","data":"AP8="}
+{"id":0,"the sandbox":{"row":"u"},"int8":0,"int64":0,"uint16":0,"uint32":0,"text":"","data":"","second":null}
 "#;
 
 /// Copies a dataset by its export and its schema, and compares the fingerprints.
@@ -315,33 +315,11 @@ fn a_rollback_leaves_a_later_field_null() {
 }
 
 #[test]
-fn a_number_that_only_some_records_have_is_noted_in_each_version() {
-    let sandbox = Sandbox::new();
-    let publish = |records: &str| {
-        let options = ["--type=Item", "--schema", &compiled_schema("shop")];
-        sandbox.publish("items.json", records, &options).succeeds().stderr
-    };
-    let note = "the member price of Item is missing in 2 of 3 records, and is stored as 0 there";
-    for price in [2, 3] {
-        let notes = publish(
-            &json!([{"id": 1, "item_title": "Tea", "price": price}, {"id": 2}, {"id": 3}]).to_string(),
-        );
-        assert!(notes.contains(note) && !notes.contains("item_title"), "{notes}");
-    }
-    let merged =
-        sandbox.change("--merge", "changes.json", r#"[{"id":1},{"id":2,"price":1}]"#, &["--type=Item"]);
-    assert!(!merged.succeeds().stderr.contains("is missing"));
-    let notes =
-        publish(r#"[{"id":1,"item_title":"Tea","price":0},{"id":2,"price":1.5},{"id":3,"price":"2"}]"#);
-    assert!(!notes.contains("is missing"), "{notes}");
-}
-
-#[test]
-fn a_default_of_the_schema_or_a_member_of_a_union_may_be_left_out_without_a_note() {
+fn a_default_of_the_schema_or_a_member_of_a_union_may_be_left_out() {
     let tiles = r#"[{"at":{"x":1,"y":2},"name":"a","circle":1},{"at":{"x":2},"name":"b","picture":""}]"#;
-    let result =
-        Sandbox::new().publish("tiles.json", tiles, &["--schema", &compiled_schema("tiles")]).succeeds();
-    assert!(!result.stderr.contains("is missing"), "{result:?}");
+    let sandbox = Sandbox::new();
+    sandbox.publish("tiles.json", tiles, &["--schema", &compiled_schema("tiles")]).succeeds();
+    assert_eq!(sandbox.run("get", &["2,b"]).json()["at"]["y"], 7.0);
 }
 
 /// Its texts follow a list, a struct and a map, also within the struct.

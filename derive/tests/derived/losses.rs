@@ -80,14 +80,12 @@ async fn each_user_of_a_shared_struct_must_fill_it() -> Result<()> {
     let (fixture, floor) = (Fixture::new(), Floor { floor: 2 });
     fixture.publish().all(&items([Order { billing: HOME, shipping: vec![HOME] }])).await?;
     let split = items([Order { billing: HOME, shipping: vec![floor] }]);
-    assert_refused(fixture.publish().all(&split).await, &["lacks these fields: value.", ".zip;"]);
-    assert_refused(
-        fixture.publish().allow_missing().all(&split).await,
-        &["only a part of the source has them"],
-    );
+    let refusal = ["only a part of the source has them: value.", ".zip;"];
+    assert_refused(fixture.publish().all(&split).await, &refusal);
+    assert_refused(fixture.publish().allow_missing().all(&split).await, &refusal);
     let flattened = || Flattened { zip: 7, rest: floor };
     let split = items([Order { billing: floor, shipping: vec![flattened()] }]);
-    assert_refused(fixture.publish().all(&split).await, &["lacks these fields: value.", ".zip;"]);
+    assert_refused(fixture.publish().all(&split).await, &refusal);
     assert_delta(fixture.publish().all(&items([Order { billing: HOME, shipping: vec![flattened()] }])).await);
     Ok(())
 }

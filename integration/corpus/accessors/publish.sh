@@ -24,7 +24,7 @@ others=(Sale=sales.csv Tables=words.csv "String=$inputs/String.jsonl")
 publish '/later @40/d' --parts 2 "Item=$inputs/Item.jsonl" "${others[@]}"
 sed '1s/}$/,"later":"soon"}/' "$inputs/Item.jsonl" >2.jsonl
 publish '' Item=2.jsonl
-sed '1s/"shortFilm"/"series","added":5/' 2.jsonl >3.jsonl
+sed '1s/"shortFilm"/"series","added":5/; 2s/}$/,"added":0}/' 2.jsonl >3.jsonl
 additions='s/^  id @0/added @41 :Int8; &/; s/class @4;/& series @5;/'
 publish "$additions" Item=3.jsonl
 publish "$additions; s/:List(List(Text))/& \$H.logical(\"date\")/" Item=3.jsonl

@@ -75,7 +75,7 @@ impl<'s> Edit<'s> {
         let stored: Value = serde_json::from_str(stored.get()).unwrap_or_default();
         let is_new =
             |it: &Zeroed| it.is_nested && it.column.split('.').fold(&stored, |at, name| &at[name]).is_null();
-        input.lacking = Some(Lacking { fields: differences.invented(schema, is_new), ..Lacking::default() });
+        input.lacking = Some(Lacking { fields: differences.invented(is_new), ..Lacking::default() });
         let given = FieldsByType::of_type(type_name, differences.present);
         Ok(Records { caveats: Caveats { given, ..Caveats::default() }, ..changes(input) })
     }

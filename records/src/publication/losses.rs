@@ -11,7 +11,7 @@ use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, Result, State};
 
 use super::error::Mismatch;
-use super::members::{Differences, Missing, Share, Zeroed, top_level_fields};
+use super::members::{Differences, Missing, top_level_fields};
 use super::types::TypeInput;
 use super::{Content, InputOptions};
 use crate::ingest::{EncodeOptions, InputError, MissingFields, Order, Source, encode_with};
@@ -36,7 +36,14 @@ pub(super) struct Lacking {
 
 impl LossCheck<'_> {
     /// Refuses a complete table that lacks a column of another file of its type. JSON may omit nulls.
-    pub(super) fn refuse_narrow(self, input: &TypeInput, files: &[ObjectShape]) -> Result<()> {
+    ///
+    /// The fields of `known` that cannot be null are refused later, because no consent helps for them.
+    pub(super) fn refuse_narrow(
+        self,
+        input: &TypeInput,
+        files: &[ObjectShape],
+        known: Option<&Schema>,
+    ) -> Result<()> {
         let names =
             |file: &ObjectShape| file.members().iter().map(|it| it.name.clone()).collect::<BTreeSet<_>>();
         let all: BTreeSet<_> = files.iter().flat_map(names).collect();
@@ -52,6 +59,12 @@ impl LossCheck<'_> {
                 continue;
             }
             narrow.extend(all.difference(&names(file)).cloned());
+        }
+        if let Some(known) = known {
+            let required = required_fields(known, &input.name);
+            for (column, fields) in top_level_fields(known, &input.name) {
+                narrow.retain(|it| it != column || !fields.iter().any(|field| required.contains(field)));
+            }
         }
         // After a rename in some files, the loss of the old name is the one to report.
         let is_named = |column: &str| allowed.names_column(&input.name, column);
@@ -104,8 +117,8 @@ impl LossCheck<'_> {
                     && is_stored
                     && has_records
                     && !input.is_renamed(&missing.column);
-            let is_accepted =
-                !missing.fields.is_empty() && missing.fields.iter().all(|field| accepted.contains(field));
+            let is_accepted = missing.reads_default && !is_stored
+                || !missing.fields.is_empty() && missing.fields.iter().all(|field| accepted.contains(field));
             !is_counted
                 && !is_accepted
                 && !self.remembered.has_accepted_omission(&input.name, &missing.column)
@@ -114,8 +127,7 @@ impl LossCheck<'_> {
         if refused.is_empty() { Ok(()) } else { Err(refusal(input, &refused, new, &stored)) }
     }
 
-    /// Makes JSON need the members that would read as zero, although the program that has declared them may have
-    /// another default.
+    /// Makes each file need the members that would read as zero, unless all records lack them.
     pub(super) fn need_zeroed(self, input: &mut TypeInput, schema: &Schema) {
         let Some(records) = input.records.get() else { return };
         let (differences, content) = (Differences::of(records, schema, &input.name), self.options.content);
@@ -126,43 +138,15 @@ impl LossCheck<'_> {
             lost.contains(field)
                 || content != Content::Complete && self.remembered.unfilled.contains(&input.name, field)
         };
-        let needed: Vec<_> = (differences.zeroed.iter())
-            .filter(|zeroed| !zeroed.fields.iter().all(is_null) && !zeroed.is_default(schema))
-            .map(|zeroed| zeroed.member.clone())
+        let needed: BTreeSet<_> = (input.of_each_file(schema).flat_map(|(_, file)| file.zeroed))
+            .filter(|zeroed| !zeroed.fields.iter().all(is_null))
+            .map(|zeroed| zeroed.member)
             .collect();
-        if !needed.is_empty() && input.sources.iter().any(Source::is_json) {
+        if !needed.is_empty() {
             // The inspection has encoded these records without the check.
             input.restatement.take();
             input.sources.iter_mut().for_each(|source| source.need_members(&needed));
         }
-    }
-
-    /// Returns a note on each field that is stored as zero, because some objects of JSON leave it out.
-    pub(super) fn zeroed_notes(self, input: &TypeInput, schema: &Schema) -> Vec<String> {
-        // A merge keeps the stored values.
-        let applies = input.is_json() && self.options.content != Content::Merges;
-        let Some(records) = input.records.get().filter(|_| applies) else { return Vec::new() };
-        let is_listed = |field: &String| self.remembered.unfilled.contains(&input.name, field);
-        let note = |zeroed: &Zeroed| {
-            let Share { count, all } = zeroed.given?;
-            let needs_note = match zeroed.is_nested {
-                true => count > 0 || !zeroed.fields.iter().all(is_listed),
-                // A lost column, or a change that lacks one, is refused unless the user has allowed it.
-                false => count > 0 && self.options.content == Content::Complete,
-            };
-            (needs_note && (count == 0 || zeroed.is_default(schema))).then(|| {
-                format!(
-                    "the member {} of {} is missing in {} of {all} {}, and is stored as {} there, because its field \
-                     cannot be null",
-                    zeroed.column,
-                    input.name,
-                    all - count,
-                    if zeroed.is_nested { "objects" } else { "records" },
-                    zeroed.value
-                )
-            })
-        };
-        Differences::of(records, schema, &input.name).zeroed.iter().filter_map(note).collect()
     }
 
     /// Returns the top-level columns whose loss the dataset has accepted.
@@ -181,7 +165,8 @@ impl LossCheck<'_> {
         let listed = self.remembered.unfilled.get(&input.name).cloned().unwrap_or_default();
         let (differences, columns) =
             (Differences::of(records, schema, &input.name), top_level_fields(schema, &input.name));
-        caveats.given.merge(FieldsByType::of_type(&input.name, differences.present.clone()));
+        let given = input.of_each_file(schema).flat_map(|(_, file)| file.present);
+        caveats.given.merge(FieldsByType::of_type(&input.name, given));
         let omitted =
             differences.lacking(|it| self.remembered.has_accepted_omission(&input.name, &it.column));
         caveats.accepted.merge(FieldsByType::of_type(&input.name, omitted));
@@ -193,6 +178,7 @@ impl LossCheck<'_> {
             fields.extend(input.lacking_in_part(schema, |_| true));
             // Files without columns say nothing about them.
             let fields = if records.members().is_empty() { listed } else { fields };
+            input.sources.iter_mut().for_each(|source| source.leave_unfilled(&fields));
             input.lacking = Some(Lacking { fields, refused: BTreeSet::new() });
             return;
         }
@@ -220,13 +206,14 @@ impl LossCheck<'_> {
                 fields.clear();
             }
             // A merge replaces a list as a whole.
-            fields.extend(differences.invented(schema, |zeroed| zeroed.column.contains("[]")));
+            fields.extend(differences.invented(|zeroed| zeroed.column.contains("[]")));
         } else {
             // A few records of JSON often lack a member that others have, and null is then no invented value.
             fields.extend(differences.lacking(|missing| !(missing.may_be_null && input.is_json())));
             fields.extend(input.lacking_in_part(schema, |_| true));
         }
         allow(input, &(&accepted | &named));
+        input.sources.iter_mut().for_each(|source| source.leave_unfilled(&(&fields | &accepted)));
         let refused = &lost - &named;
         input.lacking = Some(Lacking { fields, refused });
     }
@@ -264,18 +251,20 @@ impl LossCheck<'_> {
 }
 
 impl TypeInput {
+    /// Compares each file that has records with the type.
+    fn of_each_file(&self, schema: &Schema) -> impl Iterator<Item = (&Source, Differences)> {
+        let files = self.sources.iter().zip(self.files.get().into_iter().flatten());
+        let files = files.filter(|(source, file)| file.side.seen() || source.has_only_types());
+        files.map(move |(source, file)| (source, Differences::of(file, schema, &self.name)))
+    }
+
     /// Returns the `chosen` fields that a file or a column lacks, whether or not the others have them.
     ///
     /// Of the fields that can be null, only the top-level columns of tables count. JSON has no fixed columns, so there
     /// one that leaves a member out is like an object that does.
     fn lacking_in_part(&self, schema: &Schema, chosen: impl Fn(&Missing) -> bool) -> BTreeSet<String> {
-        let stored = fields_of(schema, &self.name).into_iter();
-        let required: BTreeSet<_> = stored.filter(|it| !it.can_be_null).map(|it| it.name).collect();
-        let (files, mut found) = (self.files.get().into_iter().flatten(), BTreeSet::new());
-        for (source, file) in
-            self.sources.iter().zip(files).filter(|(it, file)| file.side.seen() || it.has_only_types())
-        {
-            let differences = Differences::of(file, schema, &self.name);
+        let (required, mut found) = (required_fields(schema, &self.name), BTreeSet::new());
+        for (source, differences) in self.of_each_file(schema) {
             let mut lacking = differences.lacking(&chosen);
             if !source.is_json() {
                 found.extend(differences.lacking(|missing| !missing.is_nested));
@@ -303,6 +292,11 @@ impl TypeInput {
         let message = error.message() + "; if another column has the values, " + self.fill_advice(&[], &[]);
         losing(error.with_message(message), FieldsByType::of_type(&self.name, refused.iter().cloned()))
     }
+}
+
+/// Returns the fields of a type that cannot be null.
+fn required_fields(schema: &Schema, type_name: &str) -> BTreeSet<String> {
+    fields_of(schema, type_name).into_iter().filter(|it| !it.can_be_null).map(|it| it.name).collect()
 }
 
 /// Tells whether a record was refused for the fields that it lacks.

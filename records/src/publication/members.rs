@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use hollowcast::internal::schema::{cannot_be_null, needs_value};
 use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::infer::{ObjectShape, Shape};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructIndex, Type};
@@ -18,7 +19,7 @@ pub(super) struct Differences {
     pub(super) present: BTreeSet<String>,
 }
 
-/// A field, a group or a whole union that no record has.
+/// A field, a group or a whole union that no record has. That includes a number whose column has only nulls.
 #[derive(Debug)]
 pub(super) struct Missing {
     /// As options name it: `offers[].price`. The members of a union are joined by `|`.
@@ -26,11 +27,13 @@ pub(super) struct Missing {
     /// Its stored fields, as in [`StoredField::name`].
     pub(super) fields: Vec<String>,
     pub(super) is_nested: bool,
-    /// Whether a stored value shows that a file had it. A default does not.
+    /// Whether a stored value shows that a file had it. The 0 of a number does not.
     pub(super) may_be_null: bool,
+    /// Whether it is a text, list or struct with a default, which the records read instead.
+    pub(super) reads_default: bool,
 }
 
-/// A field that is stored as zero for the objects that lack its member.
+/// A field or group that would read as zero in the objects that lack its member.
 #[derive(Debug)]
 pub(super) struct Zeroed {
     /// As options name it: `offers[].price`.
@@ -38,39 +41,18 @@ pub(super) struct Zeroed {
     /// Its stored fields, as in [`StoredField::name`].
     pub(super) fields: Vec<String>,
     pub(super) is_nested: bool,
-    /// The struct that has the field.
-    pub(super) owner: StructIndex,
     /// The names of its struct or group, and of the field.
     pub(super) member: (String, String),
-    /// The objects that have the member, if the inspection has counted them.
-    pub(super) given: Option<Share>,
-    /// What the others read as.
-    pub(super) value: &'static str,
-}
-
-impl Zeroed {
-    /// Tells whether zero is the default. Cap'n Proto says so, but a class or struct keeps its defaults to itself.
-    pub(super) fn is_default(&self, schema: &Schema) -> bool {
-        // Only the compiler of Cap'n Proto gives a struct an id of its own.
-        let name = &schema.structure(self.owner).name;
-        schema.to_declaration().structs.iter().any(|it| it.name == *name && it.id.is_some())
-    }
-}
-
-/// `count` of `all` records or nested objects have a member.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Share {
-    pub(super) count: u64,
-    pub(super) all: u64,
 }
 
 impl Differences {
     /// Compares `records` with a type. There are no differences if `schema` lacks it, or if the files have no columns.
     pub(super) fn of(records: &ObjectShape, schema: &Schema, type_name: &str) -> Self {
-        let mut search = Search { schema, found: Self::default() };
+        let mut search = Search { schema, key: Vec::new(), found: Self::default() };
         if let Some(index) = schema.find_type(type_name).filter(|_| !records.members().is_empty()) {
-            let structure = schema.record_type(index).structure;
-            search.object(Holder::of(structure), records, "");
+            let record = schema.record_type(index);
+            search.key.extend(record.key.iter().map(|path| schema.field(record.structure, path)));
+            search.object(Holder::of(record.structure), records, "");
         }
         search.found
     }
@@ -82,11 +64,9 @@ impl Differences {
         fields.filter(|field| !self.present.contains(*field)).cloned().collect()
     }
 
-    /// Returns the stored fields of the `chosen` members that objects leave out, although zero is not their default.
-    pub(super) fn invented(&self, schema: &Schema, chosen: impl Fn(&Zeroed) -> bool) -> BTreeSet<String> {
-        let zeroed =
-            self.zeroed.iter().filter(|it| it.given.is_some() && chosen(it) && !it.is_default(schema));
-        zeroed.flat_map(|it| it.fields.clone()).collect()
+    /// Returns the stored fields of the `chosen` members that would read as zero.
+    pub(super) fn invented(&self, chosen: impl Fn(&Zeroed) -> bool) -> BTreeSet<String> {
+        self.zeroed.iter().filter(|it| chosen(it)).flat_map(|it| it.fields.clone()).collect()
     }
 }
 
@@ -114,6 +94,7 @@ impl Holder {
 
 struct Search<'s> {
     schema: &'s Schema,
+    key: Vec<&'s Field>,
     found: Differences,
 }
 
@@ -132,28 +113,28 @@ impl Search<'_> {
             let name = arms.iter().map(|arm| arm.shown_name()).collect::<Vec<_>>().join("|");
             let fields =
                 arms.iter().flat_map(|arm| StoredField::names_in(schema, owner, &groups, arm)).collect();
-            self.miss(prefix, &name, fields, false);
+            self.miss(prefix, &name, fields, None);
         }
         for field in &definition.fields {
             let (name, names) = (field.shown_name(), StoredField::names_in(schema, owner, &groups, field));
-            let shape = members.remove(name);
-            let given = share(shape, object);
-            let is_left_out = shape.is_none() || given.is_none_or(|it| it.count < it.all);
-            if let Some(value) = zero_value(field).filter(|_| is_left_out) {
-                let (column, is_nested) = (format!("{prefix}{name}"), !prefix.is_empty());
+            // An export has such nulls for a field that is not populated. In a key, the encoder refuses them.
+            let is_blank = |shape: &Shape| {
+                cannot_be_null(field)
+                    && has_only_nulls(shape)
+                    && !self.key.iter().any(|it| std::ptr::eq(*it, field))
+            };
+            let shape = members.remove(name).filter(|shape| !is_blank(shape));
+            if needs_value(schema, field) && shape.is_none_or(|shape| is_left_out(shape, object)) {
                 self.found.zeroed.push(Zeroed {
-                    column,
+                    column: format!("{prefix}{name}"),
                     fields: names.clone(),
-                    is_nested,
-                    owner,
+                    is_nested: !prefix.is_empty(),
                     member: (definition.name.clone(), field.name.clone()),
-                    given,
-                    value,
                 });
             }
             let Some(shape) = shape else {
                 if field.discriminant.is_none() && !names.is_empty() {
-                    self.miss(prefix, name, names, may_be_null(schema, field));
+                    self.miss(prefix, name, names, Some(field));
                 }
                 continue;
             };
@@ -189,12 +170,16 @@ impl Search<'_> {
         }
     }
 
-    fn miss(&mut self, prefix: &str, name: &str, fields: Vec<String>, may_be_null: bool) {
+    /// `field` is `None` for a union.
+    fn miss(&mut self, prefix: &str, name: &str, fields: Vec<String>, field: Option<&Field>) {
         self.found.missing.push(Missing {
             column: format!("{prefix}{name}"),
             fields,
             is_nested: !prefix.is_empty(),
-            may_be_null,
+            may_be_null: field.is_some_and(|it| value_type(self.schema, it).is_some() && !cannot_be_null(it)),
+            reads_default: field.is_some_and(|it| {
+                matches!(it.kind, FieldKind::Slot { default: DefaultValue::Pointer(_), .. })
+            }),
         });
     }
 }
@@ -207,34 +192,12 @@ fn value_type<'s>(schema: &'s Schema, field: &'s Field) -> Option<&'s Type> {
     }
 }
 
-fn may_be_null(schema: &Schema, field: &Field) -> bool {
-    match &field.kind {
-        FieldKind::Group(group) => schema.optional_value(*group).is_some(),
-        FieldKind::Slot { value_type, default, .. } => {
-            *default == DefaultValue::Zero
-                && matches!(value_type, Type::Text | Type::Data | Type::Struct(_) | Type::List(_))
-        }
-    }
-}
-
-/// Returns what a field reads as without its member, unless that is null or a default of the schema.
-fn zero_value(field: &Field) -> Option<&'static str> {
-    let FieldKind::Slot { value_type, default: DefaultValue::Zero, .. } = &field.kind else { return None };
-    match value_type {
-        _ if field.discriminant.is_some() => None,
-        Type::Void | Type::Text | Type::Data | Type::Struct(_) | Type::List(_) => None,
-        Type::Bool => Some("false"),
-        Type::Enum(_) => Some("the first value of its enum"),
-        _ => Some("0"),
-    }
-}
-
-/// Returns the share of the `objects` that have a scalar `member`, if they were counted.
-fn share(member: Option<&Shape>, objects: &ObjectShape) -> Option<Share> {
-    let sides = member.iter().flat_map(|it| [it.null, it.boolean, it.integer, it.float, it.text]);
-    let share = Share { count: sides.map(|side| side.count).sum(), all: objects.side.count };
+/// Tells whether some of the `objects` lack a scalar or group that others have.
+fn is_left_out(member: &Shape, objects: &ObjectShape) -> bool {
+    let sides = [member.null, member.boolean, member.integer, member.float, member.text];
+    let count: u64 = sides.into_iter().chain(member.object().map(|it| it.side)).map(|side| side.count).sum();
     // The entries of empty maps have a member without values, and so has Parquet whose values were not read.
-    (member.is_none() || share.count > 0).then_some(share)
+    (1..objects.side.count).contains(&count)
 }
 
 /// A column of Parquet whose values were not read has no nulls either.

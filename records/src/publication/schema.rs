@@ -78,6 +78,7 @@ impl SchemaSearch<'_> {
         let bytes_read = reading("inspecting the files", self.types, self.progress)?;
         let inputs = self.types.iter().filter(|input| !input.sources.is_empty());
         let keeps_schema = known == self.stored;
+        let may_replace = self.options.widen || self.options.accept_break;
         let cache = LazyCell::new(ChunkCache::on_disk);
         let shapes = inputs.map(|input| {
             let given: Vec<_> = self.options.columns.iter().map(|given| &given.column[..]).collect();
@@ -94,7 +95,7 @@ impl SchemaSearch<'_> {
                 record,
                 key: &input.key_or_known(self.stored),
                 given: &given,
-                may_replace: self.options.widen || self.options.accept_break,
+                may_replace,
                 // Changes may have no new columns.
                 adds_empty: self.options.content == Content::Complete
                     || self.options.new_column
@@ -120,7 +121,7 @@ impl SchemaSearch<'_> {
             }
             observe_partitions(&input.sources, &mut files);
             input.rows.get_or_init(|| files.iter().map(|file| file.side.count).sum());
-            self.losses.refuse_narrow(input, &files)?;
+            self.losses.refuse_narrow(input, &files, known.filter(|_| !may_replace))?;
             input.files.get_or_init(|| files.clone());
             Ok((input, input.records.get_or_init(|| joined(files)).clone()))
         });

@@ -144,7 +144,8 @@ impl Settings {
         let is_guarded = gate.has_parent && self.source != SourceKind::Acknowledged;
         let checks: [(_, Judge, _); 5] = [
             ("partly populated fields", |gate, _| gate.mixed.clone(), !gate.mixed.is_empty()),
-            ("lost fields", lost_fields::judge, is_guarded),
+            // The consent that this check names would not help against the one above.
+            ("lost fields", lost_fields::judge, is_guarded && gate.mixed.is_empty()),
             ("renamed type", renamed_type::judge, is_guarded && !self.consent.new_types),
             (omitted_columns::NAME, omitted_columns::judge, gate.omitted.has_columns()),
             (UNCHECKED, |_, _| vec![unchecked_rules()], self.rules.are_unchecked),

@@ -1,6 +1,7 @@
 //! Encodes a serialized value as a record. A value that its field cannot hold is refused (keeps semantics 4).
 
 use super::{MappingError, StatedFields, Value};
+use crate::schema::stored_fields::needs_value;
 use crate::schema::{Field, FieldKind, FieldPath, RecordType, Schema, StructDefinition, StructIndex, Type};
 use crate::wire::{ListPosition, PointerPosition, RecordBuilder, StructPosition, data_bits, element_size};
 
@@ -54,23 +55,23 @@ impl Encoder<'_> {
         {
             return self.field(at, definition, field, &Value::Null);
         }
-        match value.skipped_fields() {
-            None => stated.note_map(structure),
-            Some(skipped) => {
-                let members = value.members()?;
-                for (position, field) in definition.fields.iter().enumerate() {
-                    // Members mostly come in the order of their fields.
-                    let mut likely_first = members.get(position).into_iter().chain(members);
-                    if skipped.contains(&field.shown_name()) {
-                        stated.note_field(structure, position);
-                    } else if likely_first.all(|(key, _)| key.name() != Ok(field.shown_name())) {
-                        stated.note_lacking(structure, position);
-                    }
-                }
+        let (members, skipped) = (value.members()?, value.skipped_fields());
+        if skipped.is_none() {
+            stated.note_map(structure);
+        }
+        for (position, field) in definition.fields.iter().enumerate() {
+            // Members mostly come in the order of their fields.
+            let mut likely_first = members.get(position).into_iter().chain(members);
+            if skipped.is_some_and(|skipped| skipped.contains(&field.shown_name())) {
+                stated.note_field(structure, position);
+            } else if (skipped.is_some() || needs_value(self.schema, field))
+                && likely_first.all(|(key, _)| key.name() != Ok(field.shown_name()))
+            {
+                stated.note_lacking(structure, position);
             }
         }
         let mut arms = Vec::new();
-        for (key, value) in value.members()? {
+        for (key, value) in members {
             let name = key.name()?;
             match find(name) {
                 Some(field) if field.discriminant.is_some() => arms.push((field, value)),

@@ -11,7 +11,7 @@ pub(crate) struct StatedFields(Vec<Stated>);
 struct Stated {
     as_map: AtomicBool,
     fields: Vec<AtomicBool>,
-    /// For each field, whether a Rust struct lacks it.
+    /// For each field, whether a record lacks it.
     lacking: Vec<AtomicBool>,
 }
 
@@ -33,12 +33,12 @@ impl StatedFields {
         raise(&self.0[index.0 as usize].fields[position]);
     }
 
-    /// Notes that a Rust struct lacks a field.
+    /// Notes that a record lacks a field. A map may leave out those that are null or have a default.
     pub(super) fn note_lacking(&self, index: StructIndex, position: usize) {
         raise(&self.0[index.0 as usize].lacking[position]);
     }
 
-    /// Returns the members that some Rust struct lacks, the others that all maps lack, and those that some record has.
+    /// Returns the members that some record lacks, the others that all maps lack, and those that some record has.
     ///
     /// A value has only one member of a union, so these never count. A group is stated only through its members.
     pub(crate) fn members<'s>(&self, schema: &'s Schema) -> [Vec<&'s Field>; 3] {

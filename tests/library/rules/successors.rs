@@ -70,7 +70,7 @@ async fn a_producer_may_know_fewer_fields_than_the_dataset_semantics_9() {
     let consumer = fixture.consumer().await;
 
     let refused = fixture.producer().await.incremental(|writer| upsert(writer, &[(2, "Kristiania")])).await;
-    assert!(refused.unwrap_err().to_string().contains("lacks these fields: people"));
+    assert!(refused.unwrap_err().to_string().contains("the changes lack them: people;"));
     let mut older = fixture.producer_builder(schema()).allow_missing("people").start().await.unwrap();
     let refused = older.incremental(|writer| upsert(writer, &[(2, "Kristiania")])).await;
     assert!(refused.unwrap_err().to_string().contains("the changes lack them: people;"));

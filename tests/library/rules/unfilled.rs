@@ -69,6 +69,24 @@ async fn changes_after_a_rollback_must_lack_what_the_records_lack_semantics_38()
     assert!(encoded.unwrap_err().to_string().contains("only the changes have them: people;"));
 }
 
+#[cfg(feature = "serde")]
+#[tokio::test]
+async fn a_map_cannot_leave_out_a_number_that_others_have_semantics_38() {
+    use serde_json::json;
+
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_with(&[(1, "Oslo")]).await;
+    let city = [("id", DeclaredType::UInt32), ("name", DeclaredType::Text), ("people", DeclaredType::UInt32)];
+    producer.set_schema(schema(vec![("City", &["id"], fields(&city))]));
+    let mut publish = async |second| {
+        let cities = [json!({"id": 1, "name": "Oslo", "people": 7}), second];
+        producer.cycle(|writer| cities.iter().try_for_each(|it| writer.add_serialized("City", it))).await
+    };
+    let refusal = publish(json!({"id": 2, "name": "Rome"})).await.unwrap_err().to_string();
+    assert!(refusal.contains("only a part of the source has them: people;"), "{refusal}");
+    published(publish(json!({"id": 2, "people": 0})).await);
+}
+
 #[tokio::test]
 async fn generated_code_names_its_fields_semantics_38() {
     let fixture = Fixture::new();

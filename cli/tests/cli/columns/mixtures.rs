@@ -101,7 +101,8 @@ fn the_ways_on_in_the_refusal_work() {
 fn all_files_of_a_version_must_agree() {
     let sandbox = sold_and_unsold();
     let east = path(&sandbox, "east.csv", "id,name,sold\n1,Tea,false\n");
-    let refusal = ["but only a part of the source has them: sold;"];
+    let refusal = ["west.csv:2: field sold: ", "cannot be null"];
+    sandbox.publish("west.csv", "id,name\n2,Pot\n", &[&east]).fails(3, &refusal);
     sandbox.publish("west.csv", "id,name\n2,Pot\n", &[&east, "--allow-missing=sold"]).fails(3, &refusal);
     let other = format!("--upsert={east}");
     sandbox
@@ -110,13 +111,13 @@ fn all_files_of_a_version_must_agree() {
     // A field that can be null may be missing in one of them.
     sandbox.publish("west.csv", "id,sold\n2,true\n", &[&east, "--allow-missing=name"]).succeeds();
 
-    // This schema has defaults, and there is no version yet.
+    // A schema file has the same rule, and there is no version yet.
     let (first, schema) = (Sandbox::new(), compiled_schema("shop"));
     let east = path(&first, "east.jsonl", r#"{"id":1,"item_title":"Tea","price":0}"#);
     let options = [&east, "--type=Item", "--schema", &schema, "--allow-missing"];
     first
         .publish("west.jsonl", r#"{"id":2,"item_title":"Pot"}"#, &options)
-        .fails(3, &["source has them: price;"]);
+        .fails(3, &["west.jsonl:1: field price: "]);
 }
 
 #[cfg(feature = "parquet")]

@@ -7,6 +7,7 @@ mod mixtures;
 mod omissions;
 mod promotion;
 mod protection;
+mod zeros;
 
 use crate::support::{RunResult, Sandbox};
 

@@ -124,8 +124,8 @@ fn omissions_apply_and_are_taken_over_by_a_new_dataset() {
 #[test]
 fn all_kinds_of_values_are_encoded_again() {
     let (staging, production) = (Sandbox::new(), Sandbox::new());
-    let lines = r#"{"id":-1,"the sandbox":{"row":"a","column":0},"bool":false,"int8":-8,"int32":-7,"int64":-6,"uint64":1,"float32":1.5,"float64":"NaN","data":"AQI=","kind":"endless","inner":{"full name":"x","of":{"kind":"wide"}},"list":[[-1,2],[]],"inners":[{"full name":"y"}],"kinds":["wide","narrow"],"texts":["a",null],"datas":["AA=="],"bools":[true,false],"third":{"a":5,"b":{"kind":"endless"}},"shape":{"deep":{"y":[0.5]}},"maybe":-3,"uint16":7}
-        {"id":2,"the sandbox":{"row":"b"},"fourth":null,"shape":{"line":2.5},"uint16":7}"#;
+    let lines = r#"{"id":-1,"the sandbox":{"row":"a","column":0},"bool":false,"int8":-8,"int32":-7,"int64":-6,"uint64":1,"float32":1.5,"float64":"NaN","data":"AQI=","kind":"endless","inner":{"full name":"x","kind":"narrow","of":{"kind":"wide"}},"list":[[-1,2],[]],"inners":[{"full name":"y","kind":"narrow"}],"kinds":["wide","narrow"],"texts":["a",null],"datas":["AA=="],"bools":[true,false],"third":{"a":5,"b":{"kind":"endless"}},"shape":{"deep":{"y":[0.5]}},"maybe":-3,"uint16":7}
+        {"id":2,"the sandbox":{"row":"b"},"int8":0,"int64":0,"fourth":null,"shape":{"line":2.5},"uint16":7}"#;
     let schema = compiled_schema("everything");
     staging.publish("1.jsonl", lines, &["--type=All", "--allow-missing", "--schema", &schema]).succeeds();
     promote(&staging, &production, &["--omit=All=uint16"]).succeeds();

@@ -217,6 +217,8 @@ impl Classify for InputError {
 pub struct MissingFields {
     /// The names of the fields.
     pub fields: Vec<String>,
+    /// Those of them that cannot be null.
+    pub(in crate::ingest) required: Vec<String>,
     pub(in crate::ingest) is_merge: bool,
 }
 
@@ -231,7 +233,10 @@ impl Classify for MissingFields {
             true => facts + "its key is new, so check the key",
             false => facts + Advice::Merge + " to keep the stored values",
         };
-        Some(facts + ", or " + Advice::AllowMissing(self.fields.clone()) + " to store null")
+        Some(match &self.required[..] {
+            [] => facts + ", or " + Advice::AllowMissing(self.fields.clone()) + " to store null",
+            required => facts + format!(", or add {}, which cannot be null", escaped(&required.join(", "))),
+        })
     }
 }
 

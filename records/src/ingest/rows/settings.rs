@@ -1,6 +1,6 @@
 //! What is known about a source besides its bytes.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
@@ -24,8 +24,10 @@ pub(in crate::ingest) struct TableSettings {
     pub(in crate::ingest) fills: Arc<[Fill]>,
     /// The top-level fields that a changed record may lack.
     pub(in crate::ingest) optional_fields: Vec<String>,
-    /// The fields that objects of JSON must have, each after the name of its struct or group.
-    pub(in crate::ingest) needed_members: Vec<(String, String)>,
+    /// The fields that records and objects must have, each after the name of its struct or group.
+    pub(in crate::ingest) needed_members: BTreeSet<(String, String)>,
+    /// The stored fields that the version does not populate.
+    pub(in crate::ingest) unfilled: BTreeSet<String>,
     pub(in crate::ingest) expected: Arc<Expected>,
     pub(in crate::ingest) types: TypeNames,
     /// Whether the rows are keys, which have no header and no dialect.

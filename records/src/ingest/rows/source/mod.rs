@@ -3,6 +3,7 @@
 mod opening;
 mod reading;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::sync::atomic::AtomicBool;
@@ -128,11 +129,14 @@ impl Source {
         self.table.optional_fields = fields.to_vec();
     }
 
-    /// Makes the objects of a JSON file need these fields, each given after the name of its struct or group.
-    pub(crate) fn need_members(&mut self, fields: &[(String, String)]) {
-        if self.is_json() {
-            self.table.needed_members = fields.to_vec();
-        }
+    /// Makes records and objects need these fields, each given after the name of its struct or group.
+    pub(crate) fn need_members(&mut self, fields: &BTreeSet<(String, String)>) {
+        self.table.needed_members.clone_from(fields);
+    }
+
+    /// Lets records have null for these stored fields, because the version does not populate them.
+    pub(crate) fn leave_unfilled(&mut self, fields: &BTreeSet<String>) {
+        self.table.unfilled.clone_from(fields);
     }
 
     /// Tells the file its type and all types of the version, which the options may name.

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::io;
 
 use arrow_schema::{DataType, Field as ArrowField, Fields};
-use hollowcast::internal::schema::fields_by_column;
+use hollowcast::internal::schema::{cannot_be_null, fields_by_column};
 use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructIndex, TimeUnit, Type};
 
 use crate::ingest::rows::json_lines::MAX_DEPTH;
@@ -22,6 +22,8 @@ pub(in crate::ingest) struct Heading {
     /// The type of the field, if there is one. An optional group counts as its value, and another group as a struct.
     pub(in crate::ingest) field_type: Option<Type>,
     pub(in crate::ingest) field_label: Option<Logical>,
+    /// Whether the table allows nulls here, and the field, if there is one, does not.
+    pub(super) may_be_blank: bool,
     /// Whether the largest date or timestamp and its negative stand for infinities, as in `DuckDB`.
     pub(super) has_infinities: bool,
     /// Whether old dates and timestamps are counted in the Julian calendar, as Spark can write them.
@@ -123,6 +125,7 @@ impl Heading {
             kind,
             field_type: None,
             field_label: None,
+            may_be_blank: field.is_nullable(),
             has_infinities: false,
             has_legacy_calendar: false,
         })
@@ -135,6 +138,11 @@ impl Heading {
             Kind::Struct(members) => members,
             _ => &[],
         }
+    }
+
+    /// Whether only its values show if the column, or a member within it, populates its field.
+    pub(super) fn may_leave_unfilled(&self) -> bool {
+        self.may_be_blank && self.field_type.is_some() || self.children().iter().any(Self::may_leave_unfilled)
     }
 
     /// Whether the column is the index of a frame of pandas, and has no name of its own.
@@ -169,6 +177,7 @@ impl Heading {
                     value.cloned().unwrap_or(Type::Struct(*group))
                 }
             };
+            heading.may_be_blank &= cannot_be_null(field);
             heading.set_field(schema, value_type, schema.logical(definition, field));
         }
     }

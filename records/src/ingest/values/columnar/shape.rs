@@ -77,7 +77,13 @@ pub(in crate::ingest) fn observe_tables(
                 source.name()
             ));
         }
-        let is_read = |heading: &Heading| disputed.contains(&heading.name) || outlook.needs_values(heading);
+        let is_read = |heading: &Heading| {
+            disputed.contains(&heading.name)
+                || outlook.needs_values(heading)
+                || heading.may_leave_unfilled()
+                    && !outlook.key.contains(&heading.name)
+                    && !source.has_only_types()
+        };
         let read: Vec<_> = kept.iter().filter(|(_, heading)| is_read(heading)).map(|(at, _)| *at).collect();
         let (records, place) = (&mut shapes[file], Place { file: file as u32, line: 1 });
         *records = without_rows(kept.iter().map(|(_, heading)| *heading));

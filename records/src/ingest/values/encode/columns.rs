@@ -165,7 +165,9 @@ impl<'t> RowEncoder<'t> {
                 let pointer = self.encoder.builder.pointer(position, index);
                 return self.pointer(pointer, &plan.value, column, at);
             }
-            (None, _) if at.is_some() || plan.group.is_none() => {
+            (None, _)
+                if at.is_some() || plan.group.is_none() && !self.encoder.target.is_unfilled(plan.field) =>
+            {
                 let bits = self.bits(&plan.value, column, at)?;
                 self.encoder.builder.set_bits(position, plan.field, bits);
             }

@@ -1,11 +1,12 @@
 //! Fields that a record lacks: they keep their stored values, or the record is refused (keeps semantics 9).
 
 use hollowcast::internal::prelude::*;
+use hollowcast::internal::schema::{cannot_be_null, needs_value};
 use hollowcast::internal::wire::{DynamicStruct, DynamicValue, StructPosition};
 use hollowcast::schema::{Field, FieldKind, StructDefinition, Type};
 use hollowcast::state::{Row, Table};
 
-use super::record::{RecordEncoder, refused};
+use super::record::{RecordEncoder, Target, refused};
 use super::structure::find;
 use crate::ingest::bytes::{Fault, MissingFields};
 use crate::ingest::rows::json_lines::{Members, Value};
@@ -48,15 +49,23 @@ impl<'s, 'v> Given<'s, 'v> {
         }
     }
 
-    fn refuse_missing(&self, optional: &[String], is_merge: bool) -> Result<(), Fault> {
-        let missing = (0..self.values.len()).filter(|at| self.lacks(*at));
-        let missing = missing.map(|at| self.definition.fields[at].shown_name());
-        let missing: Vec<_> =
-            missing.filter(|name| optional.iter().all(|field| field != name)).map(str::to_owned).collect();
-        if missing.is_empty() {
+    fn refuse_missing(&self, target: &Target<'_>) -> Result<(), Fault> {
+        let missing =
+            (0..self.values.len()).filter(|at| self.lacks(*at)).map(|at| &self.definition.fields[at]);
+        let missing =
+            missing.filter(|field| target.optional_fields.iter().all(|it| it != field.shown_name()));
+        let (mut fields, mut required) = (Vec::new(), Vec::new());
+        for field in missing {
+            fields.push(field.shown_name().to_owned());
+            if cannot_be_null(field) || needs_value(target.schema(), field) {
+                required.push(field.shown_name().to_owned());
+            }
+        }
+        if fields.is_empty() {
             return Ok(());
         }
-        Err(Fault::Refused(MissingFields { fields: missing, is_merge }.into()))
+        let is_merge = target.options.merge_into.is_some();
+        Err(Fault::Refused(MissingFields { fields, required, is_merge }.into()))
     }
 }
 
@@ -82,7 +91,7 @@ impl<'t> RecordEncoder<'t> {
         let members = partition.chain(members);
         let structure = target.record_type.structure;
         let given = || Given::new(target.schema().structure(structure), members.clone());
-        let refuse_zeroed = |stored: Option<DynamicStruct<'_>>| match target.needed_members {
+        let refuse_zeroed = |stored: Option<DynamicStruct<'_>>| match target.needed_members[..] {
             [] => Ok(()),
             _ => target.refuse_zeroed(structure, members.clone(), stored),
         };
@@ -97,7 +106,7 @@ impl<'t> RecordEncoder<'t> {
             });
         }
         if options.needs_all_fields {
-            given().refuse_missing(target.optional_fields, options.merge_into.is_some())?;
+            given().refuse_missing(target)?;
         }
         refuse_zeroed(None)
     }

@@ -1,4 +1,4 @@
-//! Refuses an object of JSON that lacks a member whose field would read as zero.
+//! Refuses a record or an object that lacks a member whose field would read as zero.
 
 use hollowcast::internal::wire::{DynamicStruct, DynamicValue};
 use hollowcast::schema::{Field, FieldKind, StructIndex, Type};

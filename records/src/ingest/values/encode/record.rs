@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::OnceLock;
 
 use hollowcast::internal::schema::fields_by_column;
+use hollowcast::internal::unfilled::fields_of;
 use hollowcast::internal::wire::{RecordBuilder, StructPosition};
 use hollowcast::schema::{
     EnumIndex, Field, FieldKind, FieldPath, Logical, RecordType, Schema, StructIndex, Type, TypeIndex,
@@ -33,7 +34,9 @@ pub(in super::super) struct Target<'s> {
     /// The top-level fields that the records of the current file may lack, whatever the options say.
     pub(super) optional_fields: &'s [String],
     /// The fields that the objects of the current file must have, each after the name of its struct or group.
-    pub(super) needed_members: &'s [(String, String)],
+    pub(super) needed_members: Vec<&'s (String, String)>,
+    /// The fields that cannot be null, but read as null in this version.
+    unfilled: Vec<&'s Field>,
     /// The stated spellings of the current file. The address of a label in the schema stands for its field.
     pub(super) patterns: Vec<(&'s Logical, &'s DatePattern)>,
     /// Whether the dates of the current file may be values, which have no spelling, beside texts.
@@ -68,7 +71,8 @@ impl<'s> Target<'s> {
             options,
             partition: &[],
             optional_fields: &[],
-            needed_members: &[],
+            needed_members: Vec::new(),
+            unfilled: Vec::new(),
             patterns: Vec::new(),
             has_typed_dates: false,
             masks_host_bits: false,
@@ -81,7 +85,10 @@ impl<'s> Target<'s> {
     pub(super) fn begin_file(&mut self, source: &'s Source) {
         self.partition = &source.origin.partition;
         self.optional_fields = &source.table().optional_fields;
-        self.needed_members = &source.table().needed_members;
+        self.needed_members = source.table().needed_members.iter().collect();
+        let fields = fields_of(self.schema, &self.record_type.name).into_iter();
+        let unfilled = fields.filter(|it| !it.can_be_null && source.table().unfilled.contains(&it.name));
+        self.unfilled = unfilled.map(|it| it.field).collect();
         self.has_typed_dates = source.is_workbook();
         self.masks_host_bits = source.table().options.mask_host_bits;
         let (schema, structure) = (self.schema, self.record_type.structure);
@@ -93,6 +100,11 @@ impl<'s> Target<'s> {
 
     pub(in super::super) fn schema(&self) -> &'s Schema {
         self.schema
+    }
+
+    /// Tells whether a number, bool or enum takes null, because that is what it will read as.
+    pub(super) fn is_unfilled(&self, field: &Field) -> bool {
+        self.unfilled.iter().any(|it| std::ptr::eq(*it, field))
     }
 
     pub(super) fn enumerant(&self, index: EnumIndex, name: &str) -> Option<u64> {
@@ -236,7 +248,8 @@ impl<'t> RecordEncoder<'t> {
         if column.is_key {
             return Err(null_key(&[]));
         }
-        let Some(Field { kind: FieldKind::Slot { value_type, .. }, discriminant: None, .. }) = column.field
+        let Some(Field { kind: FieldKind::Slot { value_type, .. }, discriminant: None, .. }) =
+            column.field.filter(|field| !self.target.is_unfilled(field))
         else {
             return Ok(());
         };

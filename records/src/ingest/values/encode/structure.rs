@@ -114,6 +114,9 @@ impl<'t> RecordEncoder<'t> {
                 let pointer = self.builder.pointer(position, *offset);
                 self.pointer(pointer, (value_type, label()), value)
             }
+            FieldKind::Slot { .. } if matches!(value, Value::Null) && self.target.is_unfilled(field) => {
+                Ok(())
+            }
             FieldKind::Slot { value_type, .. } => {
                 let bits = self.target.labelled_bits(value_type, label(), value)?;
                 self.builder.set_bits(position, field, bits);

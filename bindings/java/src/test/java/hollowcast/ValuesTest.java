@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Test;
 
 class ValuesTest extends Fixture {
     private static final String FIELDS = """
-            n @0 :Float64; blobs @1 :List(Data); files @2 :List(File) $H.logical("map"); text @3 :Text = "x";
+            n @0 :Float64 = 1; blobs @1 :List(Data); files @2 :List(File) $H.logical("map"); text @3 :Text = "x";
             maybe :group { union { none @4 :Void; value @5 :Int32; } }
             shape :union {
               dot @6 :Void; star @7 :Void; word @8 :Text;
               box :group { side @9 :UInt64; label :group { union { none @10 :Void; value @11 :Text; } } }
             }
-            extra @12 :Text $H.logical("json"); waits @13 :List(Int64) $H.logical("duration(ms)"); small @14 :Float32;
-            struct File { key @0 :Text; value @1 :Data; }
+            extra @12 :Text $H.logical("json"); waits @13 :List(Int64) $H.logical("duration(ms)");
+            small @14 :Float32 = 1; struct File { key @0 :Text; value @1 :Data; }
             """;
 
     private void publish(String fields, String... records) throws Exception {
@@ -50,7 +50,8 @@ class ValuesTest extends Fixture {
 
     @Test
     void recordsAreEqualIfTheirContentIsAlsoWithAddedFields() throws Exception {
-        String[] rows = {"{}", "{'n':'NaN'}", "{'n':-0.0}", "{'blobs':[]}", "{'blobs':['']}", "{'blobs':['AA==']}",
+        String[] rows = {"{}", "{'n':'NaN'}", "{'n':0.0}", "{'n':-0.0}",
+            "{'blobs':[]}", "{'blobs':['']}", "{'blobs':['AA==']}",
             "{'blobs':['AQ==']}", "{'files':{'a':'AA=='}}", "{'files':{'a':'AQ=='}}", "{'text':''}", "{'text':'y'}",
             "{'maybe':0}", "{'shape':{'star':null}}", "{'shape':{'word':null}}", "{'shape':{'box':{}}}"};
         publish(FIELDS, rows);

@@ -35,11 +35,15 @@ class WhereTest extends Fixture {
 
     private State state(boolean isPacked) throws Exception {
         publishRows(FIELDS, Stream.of(
-                "{'id':1,'stock':-128,'serial':0,'unitPrice':0.1,'title':'Aa','exact':'-Infinity','wait':1000}",
-                "{'id':2,'stock':0,'serial':9223372036854775808,'unitPrice':0.2,'title':'BB','exact':'9.50'}",
-                "{'id':3,'stock':1,'serial':18446744073709551615,'size':'extraLarge','title':'?','exact':'10'}",
-                "{'id':4,'stock':127,'serial':5,'title':'\ufffd','exact':'NaN','day':'2026-03-04','sold':true}",
-                "{'id':5,'stock':2,'serial':6,'wait':1500}"), "--packed");
+                "{'id':1,'stock':-128,'serial':0,'unitPrice':0.1,'title':'Aa','exact':'-Infinity','wait':1000,"
+                        + "'size':'small','sold':false}",
+                "{'id':2,'stock':0,'serial':9223372036854775808,'unitPrice':0.2,'title':'BB','exact':'9.50',"
+                        + "'size':'small','wait':0,'sold':false}",
+                "{'id':3,'stock':1,'serial':18446744073709551615,'size':'extraLarge','title':'?','exact':'10',"
+                        + "'unitPrice':0,'wait':0,'sold':false}",
+                "{'id':4,'stock':127,'serial':5,'title':'\ufffd','exact':'NaN','day':'2026-03-04','sold':true,"
+                        + "'unitPrice':0,'size':'small','wait':0}",
+                "{'id':5,'stock':2,'serial':6,'wait':1500,'unitPrice':0,'size':'small','sold':false}"), "--packed");
         return open(isPacked, builder -> builder).state();
     }
 
