@@ -226,7 +226,7 @@ pub mod rules {
 pub mod schema {
     pub use crate::schema::logical::{ApparentType, base64_problem};
     pub use crate::schema::parts::SchemaParts;
-    pub use crate::schema::stored_fields::{cannot_be_null, fields_by_column, needs_value};
+    pub use crate::schema::stored_fields::{cannot_be_null, defaults_to_zero, fields_by_column, needs_value};
 
     pub mod address {
         pub use crate::schema::logical::address::{parse_ip, parse_network};

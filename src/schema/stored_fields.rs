@@ -67,7 +67,7 @@ pub fn cannot_be_null(member: &Field) -> bool {
     member.discriminant.is_none() && member.value_type().and_then(data_bits).is_some_and(|bits| bits > 0)
 }
 
-/// Tells whether a record that leaves a member out would get a 0 that nobody has stated, not even as a default.
+/// Tells whether a record that leaves a member out would get a 0, and not another default or null.
 #[must_use]
 pub fn needs_value(schema: &Schema, member: &Field) -> bool {
     match &member.kind {
@@ -77,6 +77,14 @@ pub fn needs_value(schema: &Schema, member: &Field) -> bool {
                 && schema.structure(*group).fields.iter().any(|inner| needs_value(schema, inner))
         }
     }
+}
+
+/// Tells whether 0 is the default of the numbers in a struct. Cap'n Proto says so for a schema file, whereas a class
+/// keeps its defaults to itself. Only the compiler of schema files gives a struct an id of its own.
+#[must_use]
+pub fn defaults_to_zero(schema: &Schema, structure: StructIndex) -> bool {
+    let definition = schema.structure(structure);
+    definition.id != super::names::derived_id(&definition.name)
 }
 
 /// Returns the fields of a struct or group by their names in files.

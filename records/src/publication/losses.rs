@@ -149,6 +149,21 @@ impl LossCheck<'_> {
         }
     }
 
+    /// Returns a note on each member that some objects leave out, so that they get the 0 of a schema file.
+    pub(super) fn default_notes(self, input: &TypeInput, schema: &Schema) -> Vec<String> {
+        // A merge keeps the stored values.
+        let records = input.records.get().filter(|_| self.options.content != Content::Merges);
+        let columns =
+            records.map_or_default(|records| Differences::of(records, schema, &input.name).defaulted);
+        let note = |column| {
+            format!(
+                "some objects of {} lack the member {column}, so they get its default: 0, false or the first value of its enum",
+                input.name
+            )
+        };
+        columns.iter().map(note).collect()
+    }
+
     /// Returns the top-level columns whose loss the dataset has accepted.
     pub(super) fn unfilled_columns(self, type_name: &str) -> BTreeSet<String> {
         let stored = self.stored.map_or_default(|stored| top_level_fields(stored, type_name));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use hollowcast::internal::schema::{cannot_be_null, needs_value};
+use hollowcast::internal::schema::{cannot_be_null, defaults_to_zero, needs_value};
 use hollowcast::internal::unfilled::StoredField;
 use hollowcast::schema::infer::{ObjectShape, Shape};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructIndex, Type};
@@ -15,6 +15,8 @@ pub(super) struct Differences {
     pub(super) unknown: Vec<String>,
     /// The numbers, bools and enums that objects leave out, although their fields have no null and no default.
     pub(super) zeroed: Vec<Zeroed>,
+    /// The members that only some objects leave out, and for which a schema file has the default 0.
+    pub(super) defaulted: Vec<String>,
     /// The stored fields that some column has. Two columns may share a struct.
     pub(super) present: BTreeSet<String>,
 }
@@ -124,7 +126,11 @@ impl Search<'_> {
                     && !self.key.iter().any(|it| std::ptr::eq(*it, field))
             };
             let shape = members.remove(name).filter(|shape| !is_blank(shape));
-            if needs_value(schema, field) && shape.is_none_or(|shape| is_left_out(shape, object)) {
+            let gets_zero =
+                needs_value(schema, field) && shape.is_none_or(|shape| is_left_out(shape, object));
+            if gets_zero && shape.is_some() && defaults_to_zero(schema, owner) {
+                self.found.defaulted.push(format!("{prefix}{name}"));
+            } else if gets_zero {
                 self.found.zeroed.push(Zeroed {
                     column: format!("{prefix}{name}"),
                     fields: names.clone(),

@@ -296,6 +296,9 @@ impl Input {
         let omissions = remembered.map(|remembered| {
             let mut all = Vec::new();
             for input in types.iter_mut().filter(|input| !input.sources.is_empty()) {
+                for note in losses.default_notes(input, &schema) {
+                    notice(Message::new(note).on_one_line().into_data());
+                }
                 losses.settle(input, &schema, &mut caveats);
                 input.settle_omissions();
                 all.push(input.omissions.clone());

@@ -12,7 +12,7 @@ use crate::wire::mapping::{StatedFields, Value, encode};
 
 impl Writer {
     /// Adds `record` to the type `type_name`; see the [mapping](crate::dynamic#serde). Fields that it lacks are null or have their default.
-    /// A number, bool or enum without a default must be in all records or in none.
+    /// A number, bool or enum must be in all records or in none, unless a schema file gives it a default.
     ///
     /// A stored field that all records of the cycle lack is listed as unfilled in the version, which
     /// [`allow_missing`](crate::producer::ProducerBuilder::allow_missing) must accept.

@@ -1,7 +1,7 @@
 //! Encodes a serialized value as a record. A value that its field cannot hold is refused (keeps semantics 4).
 
 use super::{MappingError, StatedFields, Value};
-use crate::schema::stored_fields::needs_value;
+use crate::schema::stored_fields::{defaults_to_zero, needs_value};
 use crate::schema::{Field, FieldKind, FieldPath, RecordType, Schema, StructDefinition, StructIndex, Type};
 use crate::wire::{ListPosition, PointerPosition, RecordBuilder, StructPosition, data_bits, element_size};
 
@@ -14,7 +14,8 @@ pub(crate) fn encode(
     value: &Value,
     stated: &StatedFields,
 ) -> Result<RecordBuilder> {
-    let mut encoder = Encoder { schema, stated, builder: RecordBuilder::new() };
+    let needs_zeros = !defaults_to_zero(schema, record_type.structure);
+    let mut encoder = Encoder { schema, stated, needs_zeros, builder: RecordBuilder::new() };
     let definition = schema.structure(record_type.structure);
     let root = encoder.builder.root(definition.data_words, definition.pointer_words)?;
     encoder.structure(root, record_type.structure, value)?;
@@ -25,6 +26,8 @@ pub(crate) fn encode(
 struct Encoder<'s> {
     schema: &'s Schema,
     stated: &'s StatedFields,
+    /// Whether a map has to state a 0.
+    needs_zeros: bool,
     builder: RecordBuilder,
 }
 
@@ -64,7 +67,7 @@ impl Encoder<'_> {
             let mut likely_first = members.get(position).into_iter().chain(members);
             if skipped.is_some_and(|skipped| skipped.contains(&field.shown_name())) {
                 stated.note_field(structure, position);
-            } else if (skipped.is_some() || needs_value(self.schema, field))
+            } else if (skipped.is_some() || self.needs_zeros && needs_value(self.schema, field))
                 && likely_first.all(|(key, _)| key.name() != Ok(field.shown_name()))
             {
                 stated.note_lacking(structure, position);

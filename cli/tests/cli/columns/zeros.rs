@@ -86,11 +86,12 @@ fn a_record_without_a_text_reads_its_default() {
 }
 
 #[test]
-fn only_a_number_with_a_default_may_be_left_out() {
+fn a_number_that_some_objects_leave_out_has_the_default_of_the_schema_file() {
     let sandbox = published();
-    for (part, field) in [("'n':1,", "n"), (",'at':{'x':4}", "at"), ("'x':4", "at.x")] {
-        let refusal = format!("items.jsonl:1: field {field}: expected a value");
-        publish(&sandbox, &[&A.replace(part, ""), B], &["--allow-missing"]).fails(3, &[&refusal]);
+    for (part, field) in [("'n':0,", "n"), (",'at':{'x':0}", "at"), ("'x':0", "at.x")] {
+        let note = format!("some objects of Item lack the member {field}, so they get its default");
+        publish(&sandbox, &[A, &B.replace(part, "")], &[]).fails(0, &[&note]);
+        assert_eq!(records(&sandbox), format!("{A}{B}"));
     }
     sandbox.run("set", &["b", r#"size={"w":3}"#]).fails(3, &["the changes lack them: size.h;"]);
     sandbox.run("set", &["a", r#"size={"w":3}"#]).succeeds();
