@@ -167,7 +167,7 @@ fn collect(
         DynamicValue::Struct(holder) => match holder.as_optional() {
             Some(value) => value.into_iter().for_each(|value| collect(schema, (value, label), at, found)),
             None if at.rest.is_empty() && !holder.definition().is_group => {
-                at.add(format!("{holder:?}"), found)
+                at.add(format!("{holder:?}"), found);
             }
             None => collect_in_fields(schema, holder, at, found),
         },
