@@ -45,6 +45,7 @@ impl Schema {
     }
 
     /// Tells whether a field holds one value, as all do except the groups that are not optional.
+    #[cfg(any(feature = "derive", feature = "serde"))]
     pub(crate) fn holds_value(&self, field: &Field) -> bool {
         !matches!(field.kind, FieldKind::Group(group) if self.optional_value(group).is_none())
     }
