@@ -1,7 +1,7 @@
 //! Finds fields by their dotted names.
 
 use super::error::SchemaError;
-use super::model::{Field, FieldKind, FieldPath, Schema, StructDefinition, StructIndex, Type, TypeIndex};
+use super::model::{Field, FieldPath, Schema, StructDefinition, StructIndex, Type, TypeIndex};
 
 impl Schema {
     /// Finds the field at the dotted `path` in a record type.
@@ -47,7 +47,7 @@ impl Schema {
     /// Tells whether a field holds one value, as all do except the groups that are not optional.
     #[cfg(any(feature = "derive", feature = "serde"))]
     pub(crate) fn holds_value(&self, field: &Field) -> bool {
-        !matches!(field.kind, FieldKind::Group(group) if self.optional_value(group).is_none())
+        !matches!(field.kind, super::FieldKind::Group(group) if self.optional_value(group).is_none())
     }
 
     /// Finds the field at the dotted `path` in a struct.
