@@ -203,12 +203,12 @@ public final class ConsumerBuilder {
      * Computes a value, such as a cache, that {@link State#derived} returns together with its version.
      *
      * <p>It runs after the tests of {@link #accept}, before each switch to another version, including pins. After an
-     * exception, the consumer keeps its version. It tries again after a pause, and at once after {@link Consumer#refresh}
-     * or a new pin.
+     * exception, the consumer keeps its version. It tries again after a pause, and at once after
+     * {@link Consumer#refresh} or a new pin.
      *
-     * <p>A compaction keeps the value, so a {@link State} or {@link Struct} in it keeps old
-     * files mapped. Several classes are derived in the order of the calls, and a later one can read the earlier ones.
-     * A second call for the same class replaces the first.
+     * <p>A compaction keeps the value, so a {@link State} or {@link Struct} in it keeps old files mapped. Several
+     * classes are derived in the order of the calls, and a later one can read the earlier ones. A second call for the
+     * same class replaces the first.
      */
     public <T> ConsumerBuilder derive(Class<T> type, Consumer.Derivation<T> derivation) {
         Objects.requireNonNull(derivation);
