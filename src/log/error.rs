@@ -269,13 +269,11 @@ impl RolloutError {
                     "" => "consumers stay".to_owned(),
                     ring => format!("ring {ring} stays"),
                 };
-                let check = |command| {
-                    format!("check it with `hollowcast {command}`, and if version {newest} is good")
-                };
+                let check = |command| format!("check it with `{command}`, and if version {newest} is good");
                 let condition = match *served {
-                    Version::NONE => check(format!("export URL --version {newest}")),
+                    Version::NONE => check(format!("hollowcast export URL --version {newest}")),
                     _ if served == newest => "if the source is fixed".to_owned(),
-                    _ => check(format!("diff URL {served} {newest}")),
+                    _ => check(format!("hollowcast diff URL {served} {newest}")),
                 };
                 Message::new(format!("{who} at version {served}, because {reason}; {condition}, "))
                     + Advice::Unpin { ring: ring.clone(), version: *newest }

@@ -5,7 +5,6 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use super::{
     DefaultValue, Field, FieldKind, FieldsByType, Logical, Schema, StructDefinition, StructIndex, Type,
 };
-use crate::wire::data_bits;
 
 /// A field that holds a value, in a record or in a struct within it.
 #[derive(Clone, Debug)]
@@ -64,7 +63,9 @@ impl<'s> StoredField<'s> {
 /// Tells whether a member is a number, bool or enum that each record has bits for.
 #[must_use]
 pub fn cannot_be_null(member: &Field) -> bool {
-    member.discriminant.is_none() && member.value_type().and_then(data_bits).is_some_and(|bits| bits > 0)
+    let has_bits =
+        |it: &Type| !matches!(it, Type::Void | Type::Text | Type::Data | Type::Struct(_) | Type::List(_));
+    member.discriminant.is_none() && member.value_type().is_some_and(has_bits)
 }
 
 /// Tells whether a record that leaves a member out would get a 0, and not another default or null.
