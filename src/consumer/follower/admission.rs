@@ -150,7 +150,8 @@ impl Follower {
             .map_err(|reason| self.veto(new, Veto { reason, is_final: true }))
     }
 
-    /// Runs code of the program, and returns the reason if that fails. The report of a panic calls the code by its `name`.
+    /// Runs code of the program, and returns the reason if that fails. The report of a panic calls the code by its
+    /// `name`.
     pub(super) async fn ask_program<T: Send + 'static>(
         &self,
         name: &str,

@@ -1,4 +1,5 @@
-//! Applies the options of a source to its parsed records: the key of a member, omitted and renamed columns, words for null, and thousands separators.
+//! Applies the options of a source to its parsed records: the key of a member, omitted and renamed columns, words for
+//! null, and thousands separators.
 //!
 //! The tokens are copied, so only sources with these options pay for it.
 

@@ -1,8 +1,8 @@
 //! The second pass, which converts each line to a record.
 //!
 //! The mapping accepts the output of `hollowcast::tools::json`. It also accepts integers in strings, and members in any order; a missing member is null or
-//! has its default. No data is lost: unknown members with a value, integers that a float cannot represent exactly, and `null` for a plain number that
-//! the version populates are refused.
+//! has its default. No data is lost: unknown members with a value, integers that a float cannot represent exactly,
+//! and `null` for a plain number that the version populates are refused.
 
 mod batch;
 #[cfg(feature = "columnar")]
